@@ -52,7 +52,7 @@ pub fn apply_overrides(texts: &mut BTreeMap<String, String>, overrides: &[String
 pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
     let of_zookeeper = texts.contains_key("zookeeper.connect") && !texts.contains_key("process.roles");
     let (mut texts, unknown) = providers::resolve(texts)?;
-    // The broker's schema validation reads the registry's topic.
+    // Remove the services' settings, except the name of the registry's topic, which broker-side schema validation reads.
     texts.retain(|key, _| !services::is_setting(key) || key == SCHEMAS_TOPIC);
     let (config, mut warnings) = NodeConfig::parse(&texts).map_err(|error| match of_zookeeper {
         true => Failure(format!("{error}\n{ZOOKEEPER}")),

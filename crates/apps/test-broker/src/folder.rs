@@ -43,7 +43,7 @@ fn remove_leftovers(temporary: &Path) -> io::Result<()> {
         if let Some(process) = process.and_then(|id| id.parse::<u32>().ok())
             && !headwater_runtime::process_exists(process)
         {
-            // Another test may be removing the same directory.
+            // Ignore errors, because another test may be removing the same directory.
             let _ = fs::remove_dir_all(entry.path());
         }
     }

@@ -12,7 +12,7 @@ use headwater_metadata::MetadataVersion;
 use headwater_raft::format::Format;
 use headwater_raft::{Endpoint, METADATA_DIR, ReplicaKey, VoterNode, VoterSet};
 
-/// A fixed id is enough, because it is never compared with that of another cluster.
+/// The cluster id of every test broker. It can be fixed, because it is never compared with another cluster's id.
 const CLUSTER_ID: &str = "aGVhZHdhdGVyLXRlc3Qtcw";
 const DIRECTORY_ID: Uuid = Uuid::from_random(0x5851_F42D_4C95_7F2D, 0x1405_7B7E_F767_814F);
 

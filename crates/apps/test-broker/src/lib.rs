@@ -11,7 +11,7 @@
 //! Invariants: [`Builder::start`] returns once the broker serves clients. Dropping the broker stops it and removes its directory. The
 //! directory of a killed process is removed when the next test broker starts.
 //!
-//! Out of scope: command lines and configuration files.
+//! The test broker is configured only in code; it reads no command line or configuration file.
 
 // This crate is a public API.
 #![warn(missing_docs)]
@@ -85,7 +85,7 @@ impl Builder {
         let root = folder.path().to_owned();
         let live = move || {
             let outcome = self.config(&root).and_then(|config| self.live(config, stopped, &ready));
-            // The receiver is gone if the broker had already started.
+            // Report a startup error to the caller. The send fails harmlessly if the broker had already started.
             let _ = outcome.map_err(|error| ready.send(Err(error)));
         };
         let thread =
@@ -118,7 +118,7 @@ impl Builder {
             match self.prepare(&runtime, &node).await {
                 Ok(address) => {
                     let _ = ready.send(Ok(address));
-                    // The wait for the stop signal also ends when the sender is dropped.
+                    // Run until the stop signal arrives or its sender is dropped.
                     let _ = stopped.await;
                 }
                 Err(error) => drop(ready.send(Err(error))),

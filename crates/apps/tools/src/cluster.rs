@@ -115,12 +115,12 @@ pub(crate) fn config_exception(error: &Error) -> Thrown {
 /// Creates an admin client. If the tool stalls, the cause is printed on standard error until the runtime ends.
 pub fn admin(runtime: &Runtime, mut config: ClientConfig) -> Admin {
     if config.client_id.is_empty() {
-        // Java's default, by which the audit log distinguishes an offset reset from a consumer's commit.
+        // Use the Java admin client's default client id, by which the audit log distinguishes an offset reset from a consumer's commit.
         "adminclient-1".clone_into(&mut config.client_id);
     }
     let watchdog = Watchdog::new(runtime, &config, Topics::All);
     runtime.spawn_detached("diagnosis", async move {
-        // `ConnectionLog` reports an unreachable broker.
+        // Do not warn of unreachable brokers here, because `ConnectionLog` reports them.
         watchdog
             .warn_if_stuck(std::future::pending(), |cause| !matches!(cause, Cause::Unreachable { .. }))
             .await
@@ -162,7 +162,8 @@ impl From<Error> for Thrown {
             };
         }
         let call = match error.reason() {
-            // Without a leader, Kafka's client times out in the Metadata lookup.
+            // Use the call names of Kafka's timeout messages: for a leaderless partition, the Java client times out in the Metadata
+            // lookup.
             Some(ErrorReason::CallTimedOut(call)) if call == "deleteRecords" => "deleteRecords(api=METADATA)",
             Some(ErrorReason::CallTimedOut(call)) if call == "listOffsets" => "listOffsets(api=METADATA)",
             // Kafka's client finds the group coordinator in a separate call, and uses different call names.

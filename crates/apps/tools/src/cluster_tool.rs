@@ -128,7 +128,7 @@ async fn obey(
         }
         "unregister-controller" => {
             let id = values.integer("id").unwrap_or_default();
-            // Kafka's tool exits with 0 if the cluster is too old for this.
+            // Exit with an error if the cluster does not support UnregisterController, although Kafka's tool exits with 0.
             admin.unregister_controller(id).await.map_err(failed)?;
             console.line(format!("Controller {id} is no longer registered."));
             Ok(())

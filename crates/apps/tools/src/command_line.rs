@@ -7,7 +7,7 @@ use crate::jopt::{OptionSet, Row, flag, help};
 
 /// The Kafka version that these tools are compatible with.
 pub const VERSION: &str = "4.4.0";
-/// The commit id in that Kafka version's `kafka-version.properties`.
+/// The commit id of the Kafka release that the tools emulate, from its `kafka-version.properties`.
 pub const COMMIT: &str = "1156b2752aaa28ea";
 
 /// `--help` of every tool.
@@ -110,7 +110,7 @@ pub fn key_values(arguments: &[String], accept_missing: bool) -> Result<BTreeMap
     for argument in arguments {
         let (key, value) = argument.split_once('=').unwrap_or((argument, ""));
         if value.is_empty() && !accept_missing {
-            // Kafka's message has the same stray brace.
+            // The stray `}` in the error message is intentional: Kafka's message has it too.
             return Err(Thrown::illegal_argument(format!("Missing value for key {key}}}")));
         }
         pairs.insert(key.to_owned(), value.to_owned());

@@ -1,7 +1,7 @@
 //! Reports unreachable brokers on standard error while the client retries.
 //!
-//! Kafka logs each attempt. These tools are silent for the first second, which is enough for a broker that is starting, and then repeat
-//! the warning at long intervals.
+//! Kafka's tools log every failed connection attempt. These tools log nothing for the first second, in case the broker is still starting,
+//! and then warn at most every ten seconds.
 
 use std::fmt::{Debug, Write as _};
 use std::io::Write as _;
@@ -26,7 +26,7 @@ pub struct ConnectionLog {
 }
 
 impl ConnectionLog {
-    /// Starts the initial delay.
+    /// Creates the subscriber and starts the delay before its first connection warning.
     pub fn new() -> Self {
         let next = Mutex::new(Instant::now() + PATIENCE);
         Self { next, connected: AtomicBool::new(false), failed: AtomicBool::new(false) }
@@ -65,7 +65,7 @@ impl Subscriber for ConnectionLog {
         }
     }
 
-    // Spans are never enabled.
+    // The span methods are stubs, because this subscriber never enables spans.
     fn new_span(&self, _: &span::Attributes<'_>) -> span::Id {
         span::Id::from_u64(1)
     }

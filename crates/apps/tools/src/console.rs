@@ -30,12 +30,12 @@ impl Console {
         self.has_changed = true;
     }
 
-    /// Records the result of one change.
+    /// Notes whether one of the tool's changes to the cluster succeeded or failed.
     pub(crate) fn note_result<T, E>(&mut self, result: &Result<T, E>) {
         if result.is_ok() { self.note_change() } else { self.note_error() }
     }
 
-    /// Whether there was an error, and nothing was changed.
+    /// Whether the tool had an error and made no successful change to the cluster.
     pub(crate) fn failed_without_change(&self) -> bool {
         self.has_failed && !self.has_changed
     }

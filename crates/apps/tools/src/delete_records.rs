@@ -54,7 +54,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         Ok(warn_if_missing(admin, &partitions, admin.delete_records(wanted)).await)
     })?;
     results.iter().for_each(|(_, result)| console.note_result(result));
-    // Kafka keeps the results in a map whose order varies between JVMs (`Map.ofEntries`).
+    // Print the results in `HashMap` order. Kafka's own order varies between JVMs, because it uses `Map.ofEntries`.
     let results = hash_order(results, |(it, _)| partition_hash(it));
     if format == Format::Json {
         console.line(Json::Array(results.into_iter().map(result_json).collect()).to_string());

@@ -65,7 +65,7 @@ mod tests {
         std::fs::write(root.join(text::latin1("Größe".as_bytes())).join("meta.properties"), "")
             .expect("a file");
         assert_eq!(folder(&meant), named(&kafkas), "the one with data");
-        // A Unicode escape means the same in both encodings.
+        // A Unicode escape gives the same path whether the file is read as Latin-1 or as UTF-8.
         assert_eq!(folder("log.dirs=/Gr\\u00f6\\u00dfe\n# ö"), "/Größe");
     }
 }

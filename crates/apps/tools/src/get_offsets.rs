@@ -202,7 +202,7 @@ fn rules(options: &OptionSet<'_>) -> Result<Vec<Rule>, Stop> {
     Ok(vec![Rule { topics, partitions: Partitions::These(list) }])
 }
 
-/// `topic`, `topic:3`, `topic:1-4`, `topic:2-`, `topic:-4`; an empty topic is every topic.
+/// Parses a topic-partition filter: `topic`, `topic:3`, `topic:1-4`, `topic:2-` or `topic:-4`. An empty topic matches every topic.
 fn rule(text: &str) -> Result<Rule, Thrown> {
     let invalid = || {
         let message = format!("Invalid rule specification: {text}");

@@ -145,7 +145,7 @@ impl Json {
         if kind == "Integer" && i32::try_from(number).is_err() { Err(wrong()) } else { Ok(number) }
     }
 
-    /// `{"topic": …, "partition": …}`.
+    /// Reads a topic partition from a JSON object of the form `{"topic": …, "partition": …}`.
     pub fn partition(&self) -> Result<TopicPartition, Thrown> {
         let topic = match self.member("topic")? {
             Self::Text(topic) => topic.clone(),

@@ -10,7 +10,7 @@ const EXCERPT: usize = 40;
 ///
 /// `invalid` is the tool's own exception for a syntax error; it gets the line, the column and the reason as its cause.
 pub(crate) fn read(text: &str, invalid: Thrown) -> Result<Json, Thrown> {
-    // Kafka's tools treat a blank file as a value without a type.
+    // Parse a blank file as an empty value, so that it fails as a non-object rather than as a syntax error, as in Kafka's tools.
     let parsed =
         if text.trim().is_empty() { Ok((Json::Raw(String::new()), 0)) } else { Json::parse_first(text) };
     let (json, end) = parsed.map_err(|at| invalid.because(syntax_error(text, at)))?;
@@ -27,7 +27,7 @@ pub(crate) fn read(text: &str, invalid: Thrown) -> Result<Json, Thrown> {
     }
 }
 
-/// The offset of the first `{"` after `end`.
+/// The byte offset at which another JSON object with a quoted member name starts, searching from `end`.
 fn second_object(text: &str, end: usize) -> Option<usize> {
     let mut braces = text[end..].match_indices('{').map(|(at, _)| end + at);
     braces.find(|at| text[at + 1..].trim_start().starts_with('"'))

@@ -172,7 +172,7 @@ fn partitions_of(directory: &DescribeLogDirsResult, topics: &[String]) -> Vec<Js
             all.push((TopicPartition { topic: topic.name.clone(), partition }, it));
         }
     }
-    // Kafka puts the response into one `HashMap` and the filtered partitions into another.
+    // Reproduce Kafka's output order: it puts the response into one `HashMap` and the filtered partitions into another.
     let mut all = hash_order(all, |(it, _)| partition_hash(it));
     all.retain(|(it, _)| topics.is_empty() || topics.contains(&it.topic));
     let all = hash_order(all, |(it, _)| partition_hash(it));

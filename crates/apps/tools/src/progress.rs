@@ -12,7 +12,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// One line of progress.
 pub struct Progress {
-    /// Whether the line is enabled, which requires a terminal.
+    /// Whether the progress line is displayed, which requires a terminal.
     shown: bool,
     what: String,
     total: Option<u64>,
@@ -22,7 +22,7 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Progress of work that writes nothing on standard output meanwhile. `total` units are to be done, if that is known.
+    /// Creates a progress indicator for work that prints nothing to standard output. `total` is the number of work units, if known.
     pub fn quiet(what: &str, total: Option<u64>) -> Self {
         Self::new(what, total, std::io::stderr().is_terminal())
     }

@@ -52,7 +52,7 @@ impl Feature {
         known.and_then(|index| i16::try_from(index).ok()).unwrap_or_default()
     }
 
-    /// The dependencies of a level; `None` for an unknown level.
+    /// The (feature, level) pairs that this level of the feature requires; `None` for an unknown level.
     pub fn needs(&self, level: i16) -> Option<&'static [(&'static str, i16)]> {
         usize::try_from(level).ok().and_then(|index| self.levels.get(index)).map(|level| level.needs)
     }
@@ -65,7 +65,7 @@ pub fn release_name(level: i16) -> Option<&'static str> {
 
 /// The `metadata.version` level of a name such as `4.3-IV0`, or of a release such as `4.3` or `4.3.1`. The error is Kafka's message.
 pub fn metadata_version(text: &str) -> Result<i16, String> {
-    // Only the major and minor version count.
+    // Ignore the patch version of a release such as `4.3.1`.
     let wanted = match text.split_once("-IV") {
         Some(_) => text.to_owned(),
         None => text.split('.').take(2).collect::<Vec<_>>().join("."),

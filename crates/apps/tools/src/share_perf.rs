@@ -53,7 +53,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
             console.error_line(thrown.text());
-            // Kafka's stack trace ends with an empty line.
+            // Print an empty line after the exception, as Kafka does after its stack trace.
             console.error_line(format!("{}\n", thrown.described()));
             1
         }
@@ -232,7 +232,7 @@ impl Run<'_> {
         }
     }
 
-    /// The totals of `now`, and the rates since `before`.
+    /// Formats a report line with the bytes and records consumed up to `now`, and the throughput since `before`.
     fn figures(&self, (start_ms, end_ms): (i64, i64), before: Consumed, now: Consumed) -> String {
         let seconds = (end_ms - start_ms) as f64 / 1_000.0;
         let columns = [

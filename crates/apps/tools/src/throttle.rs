@@ -6,7 +6,7 @@ use headwater_runtime::{Runtime, Tick};
 
 /// Shorter sleeps are accumulated until they reach this duration.
 const MIN_SLEEP: Duration = Duration::from_millis(2);
-/// The sleep for a target throughput of 0.
+/// How long a tool sleeps if its target throughput is 0: effectively forever.
 const FOREVER: Duration = Duration::from_secs(365 * 24 * 3600);
 
 /// Limits the rate at which records are sent.

@@ -31,7 +31,8 @@ impl Tool {
         }
         let log = Arc::new(ConnectionLog::new());
         let code = tracing::subscriber::with_default(log.clone(), || (self.main)(arguments, console));
-        // Some of Kafka's tools exit with 0 even after a failure.
+        // Exit with 1 if no broker was reached, or if the tool failed and changed nothing. Some of Kafka's tools exit with 0 in these
+        // cases.
         if code == 0 && (log.reached_nobody() || console.failed_without_change()) { 1 } else { code }
     }
 }

@@ -1,4 +1,4 @@
-//! A region, an endpoint and credentials: what a signed request needs.
+//! The client for one AWS service, with the region, endpoint and credentials that it needs to sign requests.
 
 use std::time::Duration;
 
@@ -24,7 +24,8 @@ pub struct Aws {
 }
 
 impl Aws {
-    /// Reads the worker's environment and profile files, and sends no request.
+    /// Creates a client for an AWS service from its settings, the worker's environment variables and the AWS profile files. Sends no
+    /// request.
     pub fn new(
         service: &Service,
         config: &AwsConfig,
@@ -45,7 +46,7 @@ impl Aws {
         let options = config.options(context, request_timeout)?;
         let mut credentials = Source::find(config, environment, &region)?.provider(options.proxy.clone())?;
         if config.role.arn.is_some() {
-            // As for a web identity, the connector's endpoint and CAs do not apply to STS.
+            // Use a separate HTTP client for STS, as for web identity credentials: the connector's endpoint and CAs do not apply to STS.
             let options = Options {
                 request_timeout: REQUEST_TIMEOUT,
                 proxy: options.proxy.clone(),
@@ -74,7 +75,7 @@ impl Aws {
         })
     }
 
-    /// Without a slash at the end.
+    /// The AWS service's endpoint URL, without a trailing slash.
     pub fn endpoint(&self) -> &str {
         &self.endpoint
     }

@@ -18,12 +18,12 @@ impl Environment {
         )
     }
 
-    /// None also if the value is empty.
+    /// The trimmed value of an environment variable; `None` if it is unset or empty.
     pub fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
     }
 
-    /// `AWS_ENDPOINT_URL_SERVICE`, or else the variable for all services.
+    /// A service's endpoint override from `AWS_ENDPOINT_URL_<SERVICE>`, or else from `AWS_ENDPOINT_URL`.
     pub fn endpoint(&self, service: &str) -> Option<&str> {
         self.get(&format!("AWS_ENDPOINT_URL_{}", service.to_uppercase()))
             .or_else(|| self.get("AWS_ENDPOINT_URL"))
@@ -63,7 +63,8 @@ impl Environment {
             Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
                 Ok(String::new())
             }
-            // A service's home directory may belong to another user.
+            // Treat an unreadable profile file at the default path as empty, because a system service's home directory may belong to
+            // another user.
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied && self.get(variable).is_none() => {
                 Ok(String::new())
             }
@@ -93,7 +94,7 @@ fn section(text: &str, is_selected: impl Fn(&str) -> bool) -> Option<Properties>
     properties
 }
 
-/// A comment begins a line or follows white space.
+/// Strips a comment from a profile file's line. `#` or `;` starts one at the beginning of the line or after white space.
 fn without_comment(line: &str) -> &str {
     let is_comment = |start: &usize| line[..*start].chars().next_back().is_none_or(char::is_whitespace);
     line.match_indices(['#', ';'])

@@ -9,7 +9,7 @@
 //! - Requests for container and instance credentials bypass the proxy.
 //! - An error has AWS's code and the first line of its message, because the rest can quote the session token.
 //!
-//! This crate does not know records, buckets or functions.
+//! This crate has no code specific to Kafka records, S3 buckets or Lambda functions.
 
 mod client;
 mod credentials;

@@ -1,6 +1,6 @@
 //! Tokens for the IAM access control of Amazon MSK. A token is a presigned URL in Base64, and is sent by OAUTHBEARER.
 //!
-//! `object_store` presigns only S3's URLs, so the signature is computed here.
+//! This module signs the MSK token itself, because the `object_store` crate presigns only S3 URLs.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ pub struct MskSigner {
 }
 
 impl MskSigner {
-    /// `options` are those of `sasl.jaas.config`. It reads the worker's environment, and sends no request.
+    /// Creates an MSK token signer from the options of `sasl.jaas.config` and the worker's environment, without sending a request.
     pub fn new(
         bootstrap_servers: &str,
         options: &BTreeMap<String, String>,
@@ -102,12 +102,12 @@ fn region_of(bootstrap_servers: &str) -> Option<&str> {
     (rest.ends_with(".kafka") || rest.ends_with(".kafka-serverless")).then_some(region)
 }
 
-/// Signature Version 4 in the query.
+/// Builds the URL for the action `kafka-cluster:Connect`, presigned with AWS Signature Version 4 in its query string.
 pub(crate) fn presigned_url(credential: &AwsCredential, region: &str, now: Timestamp) -> String {
     let time = now.strftime("%Y%m%dT%H%M%SZ").to_string();
     let scope = format!("{}/{region}/{}/aws4_request", now.strftime("%Y%m%d"), SERVICE.name);
     let host = format!("kafka.{region}.amazonaws.com");
-    // The parameters must be sorted by name.
+    // Append the query parameters in name order, as AWS Signature Version 4 requires.
     let mut query = format!("Action=kafka-cluster%3AConnect&X-Amz-Algorithm={ALGORITHM}&X-Amz-Credential=");
     push_encoded(&mut query, &format!("{}/{scope}", credential.key_id));
     query.extend(["&X-Amz-Date=", &time, "&X-Amz-Expires=900"]);

@@ -112,7 +112,7 @@ fn config(settings: Pairs<'_>) -> AwsConfig {
     AwsConfig::declaration(&SERVICE).parse(&environment(settings).0).expect("valid settings")
 }
 
-/// The request's `Authorization` and session token.
+/// Sends a signed request to the mock server, and returns the `Authorization` header and session token that it echoes.
 async fn call(aws: &Aws) -> Result<String> {
     let response = aws.post("/call", HeaderMap::new(), Vec::new()).await?;
     Ok(String::from_utf8_lossy(&response.body).into_owned())
@@ -202,7 +202,7 @@ async fn a_refused_web_identity_is_fatal_and_its_token_is_not_shown() {
     assert_eq!(fixture.server.state().len(), 1, "no other source is tried");
 }
 
-/// `Source::find` only chooses; nothing here can send a request.
+/// This test makes no network request, because `Source::find` only selects a credential source.
 #[test]
 fn container_addresses_and_incomplete_keys_are_checked() {
     let find = |name, value| Source::find(&config(&[]), &environment(&[(name, value)]), "eu-west-1");
@@ -269,7 +269,7 @@ async fn an_msk_token_has_the_region_of_the_brokers_and_the_role_of_the_options(
         MskSigner::with_environment(servers, &environment(options).0, &context, &variables)
     };
     let role: Pairs<'_> = &[("awsRoleArn", "arn"), ("awsRoleExternalId", "a&b")];
-    // The signer only parses the names of the brokers.
+    // The signer only parses the region from the broker host names; it does not connect to them.
     for (servers, options, region, key) in [
         ("b-1.a.c2.kafka.eu-west-3.amazonaws.com:9098,other:1", role, "eu-west-3", "ROLE"),
         ("localhost:9098", &[][..], "us-east-1", "BASE"),

@@ -12,7 +12,7 @@ use object_store::client::{
 
 /// Errors with a 4xx status that another attempt, or renewed credentials, can overcome.
 const TRANSIENT_CODES: [&str; 7] = [
-    // MinIO returns this error code, with status 499, even when it has cancelled the request itself.
+    // `ClientDisconnected` is retriable, because MinIO returns it, with status 499, even when MinIO itself has cancelled the request.
     "ClientDisconnected",
     "ExpiredToken",
     "ExpiredTokenException",
@@ -39,7 +39,8 @@ impl HttpService for Transport {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let response = HttpService::call(self.0.reqwest(), request).await?;
         let status = response.status();
-        // Pass these responses on: `object_store` retries the retriable statuses, and has its own errors for conditional writes.
+        // Return successes, retriable statuses and failed conditional requests (304, 409, 412) unchanged, because `object_store` handles
+        // them itself.
         if status.is_success() || is_retriable(status.as_u16()) || matches!(status.as_u16(), 304 | 409 | 412)
         {
             return Ok(response);
@@ -79,13 +80,13 @@ pub fn element<'a>(document: &'a str, name: &str) -> &'a str {
     rest.split('<').next().unwrap_or_default()
 }
 
-/// Fatal if the server has refused the request for good, and otherwise retriable.
+/// Converts an `object_store` error. The result is fatal if the server has rejected the request permanently, and otherwise retriable.
 pub fn connect_error(error: &object_store::Error) -> ConnectError {
     let chain = || std::iter::successors(Some(error as &(dyn Error + 'static)), |&error| error.source());
     if let Some(refusal) = chain().find_map(|error| error.downcast_ref::<ConnectError>()) {
         return refusal.clone();
     }
-    // The outer messages do not have the cause of a failed connection.
+    // Append the root cause, because the outer error messages do not say why a connection failed.
     let (mut message, cause) =
         (error.to_string(), chain().last().map(ToString::to_string).unwrap_or_default());
     if !message.contains(&cause) {

@@ -47,7 +47,7 @@ impl Batch {
         Instant::now() >= self.started + POLL_WAIT
     }
 
-    /// How long to wait for more input: not at all once there are records.
+    /// The deadline for waiting for more change events. `None` once the batch has records, which means not to wait.
     pub fn deadline(&self) -> Option<Instant> {
         self.is_empty().then_some(self.started + POLL_WAIT)
     }

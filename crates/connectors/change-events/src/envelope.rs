@@ -11,7 +11,8 @@ use ring::rand::{SecureRandom as _, SystemRandom};
 use crate::settings::CommonSettings;
 use crate::values::uuid_text;
 
-/// The release whose format the events have. Consumers choose their parser by it.
+/// The Debezium version whose format the change events follow. It is reported in each event, because consumers select their parser by
+/// version.
 pub const DEBEZIUM_VERSION: &str = "3.7.1.Final";
 const SNAPSHOT_MARKERS: [&str; 7] =
     ["true", "first", "first_in_data_collection", "last_in_data_collection", "last", "false", "incremental"];
@@ -121,7 +122,7 @@ pub fn transaction_block(id: Value, total_order: i64, table_order: i64) -> Value
     Struct::from_values(TRANSACTION_BLOCK.clone(), vec![id, total_order.into(), table_order.into()]).into()
 }
 
-/// A topic whose key has one string.
+/// The name and schemas of an auxiliary change data capture topic whose key is a struct with one string field.
 pub struct Topic {
     pub name: Arc<str>,
     pub key: Schema,
@@ -137,7 +138,7 @@ impl Topic {
 
 /// Builds the change event records of one task, and holds the strings that they share.
 pub struct Envelopes {
-    /// `version`, `connector` and `name` of the block `source`.
+    /// The values of `version`, `connector` and `name`, which are the same in the `source` struct of every change event.
     constants: [Value; 3],
     markers: [Value; 7],
     operations: [Value; 5],
@@ -149,7 +150,7 @@ pub struct Envelopes {
 }
 
 impl Envelopes {
-    /// `connector` is Debezium's short name, such as `postgresql`.
+    /// Creates a task's change event builder. `connector` is Debezium's short connector name, such as `postgresql`.
     pub fn new(connector: &str, settings: &CommonSettings, context: &Context) -> Self {
         let (config, prefix) = (&settings.events, settings.prefix.as_str());
         let named = |name: &str| settings.connector_struct(name);
@@ -188,7 +189,8 @@ impl Envelopes {
         }
     }
 
-    /// The values of the fields of [`source_schema`], with room for the other fields of `schema`.
+    /// The values of the common fields of a change event's `source` block ([`source_schema`]). The caller appends the connector-specific
+    /// fields of `schema`.
     pub fn source(
         &self,
         schema: &Schema,
@@ -268,7 +270,7 @@ impl Envelopes {
             .record(id.clone(), vec!["BEGIN".into(), id, Value::Null, Value::Null, (time_us / 1000).into()])
     }
 
-    /// `counts` has the number of events of each table.
+    /// Builds the END record for the transaction metadata topic. `counts` has the transaction's number of events for each table.
     pub fn end(&self, id: Value, counts: &BTreeMap<String, i64>, time_us: i64) -> Record {
         let count = |(table, count): (&String, &i64)| {
             Struct::from_values(TABLE_COUNT.clone(), vec![table.as_str().into(), (*count).into()]).into()
@@ -296,7 +298,8 @@ pub fn times(us: i64) -> [Value; 3] {
 }
 
 fn context_headers(connector: &str, prefix: &str, context: &Context) -> Vec<Header> {
-    // The run id is a version 7 UUID. If the random generator fails, its millisecond timestamp still distinguishes runs.
+    // Generate the run id as a version 7 UUID. Ignore a failure of the random generator, because the UUID's millisecond timestamp still
+    // distinguishes runs.
     let mut run_id = [0; 16];
     let _ = SystemRandom::new().fill(&mut run_id);
     run_id[..6].copy_from_slice(&(now_us() / 1000).to_be_bytes()[2..]);

@@ -7,7 +7,8 @@
 //! Invariants
 //! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance suite compares them.
 //!
-//! What it does not know: any database, its protocol, its offsets, and the fields that it adds to the block `source`.
+//! Out of scope for this crate: specific databases, their protocols and offsets, and the fields that they add to an event's `source`
+//! block.
 
 mod batch;
 pub mod definitions;

@@ -35,23 +35,23 @@ pub struct SaltedHash {
     /// The hash algorithm; `None` means MD5.
     algorithm: Option<&'static digest::Algorithm>,
     salt: String,
-    /// The first version hashes Java's serialization of the string.
+    /// Whether to use Debezium's version 1 column hash, which hashes the string's Java serialization instead of its UTF-8 bytes.
     is_version_1: bool,
     max_length: usize,
 }
 
-/// In Debezium's order of precedence.
+/// The kinds of column mapping rules, in Debezium's order of precedence.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum RuleKind {
     Truncate,
     Mask,
     SourceTypeByColumn,
-    /// The patterns end with a type's name, not a column's.
+    /// Propagates the source type of columns that are selected by type name instead of by column name.
     SourceTypeByType,
     Hash,
 }
 
-/// Each kind of rule, with the start and the rest of its setting's name, and its documentation.
+/// The settings for column rules such as truncation, masking and hashing: (rule kind, name prefix, name suffix pattern, documentation).
 const RULE_SETTINGS: [(RuleKind, &str, &str, &str); 5] = [
     (RuleKind::Truncate, "column.truncate.to.", "*.chars", "The columns to cut to this length."),
     (
@@ -88,7 +88,8 @@ struct Rule {
 }
 
 impl Rule {
-    /// `arguments` is the end of the setting's name, and `names` is its value.
+    /// Parses a column mapping rule. `arguments` is the suffix of the setting's name, such as `10.chars`, and `names` is the setting's
+    /// list of patterns.
     fn parse(kind: RuleKind, arguments: &str, names: &str) -> Result<Self, String> {
         let length = arguments.strip_suffix(".chars").and_then(|digits| digits.parse().ok());
         let length = length.ok_or("The name must end with a length and .chars");
@@ -102,12 +103,13 @@ impl Rule {
     }
 }
 
-/// The rules, ordered by kind. Only the first rule that matches a column applies.
+/// The rules that truncate, mask or annotate columns, ordered by kind. Only the first rule that matches a column applies.
 #[derive(Clone, Default)]
 pub struct Mappers(Vec<Rule>);
 
 impl Mappers {
-    /// The names of these settings contain their arguments, so they are declared by a table and not by `settings!`.
+    /// Declares the column mapping settings. Their names contain arguments, such as a length, so they come from a table instead of
+    /// `settings!`.
     pub fn declaration() -> Declaration<Self> {
         let settings = RULE_SETTINGS.iter().map(|(_, prefix, rest, doc)| Setting {
             validator: Patterns::VALIDATOR,

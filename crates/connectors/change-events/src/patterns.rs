@@ -47,7 +47,7 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// Fails if both lists have patterns.
+    /// Creates a filter from an include list and an exclude list. Fails if both are non-empty.
     pub fn new(include: &Named<Patterns>, exclude: &Named<Patterns>) -> Result<Self, ConfigProblem> {
         if !include.is_empty() && !exclude.is_empty() {
             return Err(exclude.invalid(format_args!("It cannot be combined with {}", include.name)));

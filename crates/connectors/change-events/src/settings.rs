@@ -12,7 +12,7 @@ use crate::definitions::{
 use crate::mappers::Mappers;
 use crate::patterns::{Filter, Patterns, topic_name};
 
-/// A connector leaves the settings that it does not have at `Default`, which is empty or false.
+/// The parsed settings that the Debezium-compatible connectors share. Settings that a connector lacks stay empty or false.
 #[derive(Default)]
 pub struct CommonSettings {
     pub prefix: String,
@@ -40,7 +40,7 @@ impl CommonSettings {
             .version(1)
     }
 
-    /// `operation` is the code in an event's field `op`.
+    /// Whether change events of an operation are configured to be skipped. `operation` is the code in an event's `op` field.
     pub fn skips(&self, operation: char) -> bool {
         self.skipped_operations.codes.contains(operation)
     }
@@ -59,7 +59,7 @@ impl CommonSettings {
     }
 }
 
-/// `event.converting.failure.handling.mode`.
+/// How to handle a column value that cannot be converted (`event.converting.failure.handling.mode`).
 pub enum ConversionFailures {
     Fail,
     Warn(Context),

@@ -35,7 +35,7 @@ struct Message {
     data: Option<serde_json::Value>,
 }
 
-/// The column `data` of a signal.
+/// The JSON payload in the `data` column of a Debezium signal.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "kebab-case")]
 struct Signal {
@@ -56,7 +56,7 @@ struct Condition {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SnapshotQueue {
     requests: VecDeque<SnapshotRequest>,
-    /// The first table's rows up to this key have been sent.
+    /// The key of the last row that the incremental snapshot has sent from the first queued table.
     last_key: Option<Vec<String>>,
     /// The position in the signal topic after the last signal that was read.
     signal_position: Option<String>,
@@ -86,7 +86,7 @@ impl SnapshotQueue {
             .with(LAST_KEY, serde_json::json!(self.last_key).to_string())
     }
 
-    /// Whether its part of the offset has changed since the last call.
+    /// Whether the snapshot queue's fields in the source offset have changed since the last call.
     pub fn take_is_modified(&mut self) -> bool {
         mem::take(&mut self.is_modified)
     }
@@ -106,7 +106,8 @@ impl SnapshotQueue {
         self.is_modified = true;
     }
 
-    /// Records that a chunk was sent. Without a key, the table has no more.
+    /// Records that an incremental snapshot chunk ending at `last_key` was sent. `None` means that the table is complete, and removes it
+    /// from the queue.
     pub fn advance(&mut self, last_key: Option<Vec<String>>, context: &Context) {
         if last_key.is_none()
             && let Some(request) = self.requests.pop_front()
@@ -150,7 +151,7 @@ impl SnapshotQueue {
         }
     }
 
-    /// As [`Self::signal`], for a record of the signal topic.
+    /// Applies a signal from the Kafka signal topic like [`Self::signal`], and stores the topic position after it.
     pub fn kafka_signal(
         &mut self,
         record: headwater_connector_api::Signal,
@@ -169,7 +170,8 @@ impl SnapshotQueue {
         };
         let id = message.id.unwrap_or(place);
         let data = message.data.map(|data| data.to_string()).unwrap_or_default();
-        // Permission to write to a topic must not imply permission to run SQL.
+        // Ignore a Kafka signal with a SQL condition unless that is enabled: permission to write to the topic must not imply permission
+        // to run SQL.
         if Signal::parse(&data).is_ok_and(|signal| signal.has_sql()) && !*config.allows_sql {
             return context.warn(format!(
                 "The signal {id} was ignored: its SQL condition needs {}=true.",

@@ -1,4 +1,5 @@
-//! What an event has in place of an unchanged TOAST value. Sources write these forms, and sinks recognize them.
+//! The placeholders that change events carry instead of an unchanged PostgreSQL TOAST value. Source connectors write them, and sink
+//! connectors recognize them.
 
 use std::sync::Arc;
 
@@ -12,9 +13,11 @@ use crate::values::{from_hex, uuid_text};
 pub struct UnavailableValue {
     pub bytes: Vec<u8>,
     pub text: Arc<str>,
-    /// The marker for an `hstore` as JSON: an object with the marker text as its only name and value.
+    /// The unavailable-value marker for an `hstore` encoded as JSON: an object whose only member has the marker text as both
+    /// name and value.
     pub json_object: Arc<str>,
-    /// The marker for an array of UUIDs, computed like Java's `UUID.nameUUIDFromBytes`.
+    /// The unavailable-value marker as a UUID, for columns that are arrays of UUIDs. It is derived like Java's
+    /// `UUID.nameUUIDFromBytes`.
     pub uuid: Arc<str>,
 }
 
@@ -25,7 +28,8 @@ impl FromSetting for UnavailableValue {
 }
 
 impl UnavailableValue {
-    /// Reads the setting's value. None unless pairs of hexadecimal digits follow a prefix `hex:`.
+    /// Parses the configured marker for unavailable values: plain text, or `hex:` and hexadecimal bytes. `None` if the hexadecimal
+    /// is invalid.
     pub fn parse(setting: &str) -> Option<Self> {
         setting.strip_prefix("hex:").map_or_else(|| Some(setting.into()), from_hex).map(Self::new)
     }

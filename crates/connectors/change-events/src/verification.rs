@@ -1,4 +1,4 @@
-//! What the connectors share to let the worker compare their tables with the topics.
+//! Code shared by the change data capture connectors for verifying their source tables against the Kafka topics.
 
 use headwater_connect_data::{
     BigDecimal, ConnectError, Logical, Properties, Record, Result, Schema, SchemaType, Struct, Value,
@@ -14,7 +14,8 @@ pub fn require_stream(streams: bool) -> Result<()> {
     })
 }
 
-/// A replica may lag behind the task, so its rows would count as differences, and a repair would write old values.
+/// Fails unless the verification has reached the same database server as the task. A lagging replica's rows would count as differences,
+/// and a repair would write stale values.
 pub fn require_same_server(of_task: Option<&str>, reached: &str) -> Result<()> {
     (of_task == Some(reached)).then_some(()).ok_or_else(|| {
         ConnectError::retriable(
@@ -37,7 +38,8 @@ pub fn scan_properties(properties: &Properties, tables: &[String]) -> Properties
     properties.clone().into_iter().chain(own).collect()
 }
 
-/// `nulls` is a row that has only NULL, and `event` makes the table's event for a change.
+/// Describes a captured table for the comparison with its topic. `nulls` is a row of only NULL values, and `event` builds the table's
+/// change event.
 pub fn captured_table(
     name: String,
     nulls: KeyedRow,

@@ -1,4 +1,4 @@
-//! Parts of the warnings that several connectors give.
+//! Helpers that build the warning messages shared by the change data capture connectors.
 
 use headwater_connect_data::Properties;
 
@@ -25,7 +25,7 @@ pub fn null_default_warning(properties: &Properties) -> Option<String> {
     let setting = match class.trim_end_matches("Converter") {
         "Json" => missing(JSON)?,
         "Avro" | "Protobuf" | "JsonSchema" => missing(REGISTRY)?,
-        // No converter is set, so the worker's default applies, whose settings a connector cannot see.
+        // Suggest the settings for both kinds of converter: the connector sets none, and cannot see the worker's default.
         "" => format!(
             "value.converter with {}={} (JSON) or {}={} (Schema Registry)",
             JSON.0, JSON.1, REGISTRY.0, REGISTRY.1

@@ -5,7 +5,7 @@ use std::ops::Range;
 use crate::pattern::Pattern;
 use crate::random::Random;
 
-/// The longest encoding of a number, or of the lengths around a value.
+/// The maximum Avro-encoded size in bytes of a number, or of a value's length fields.
 const NUMBER_BYTES: i64 = 10;
 
 /// A generator of Avro values. Its ranges and lists of choices are never empty.
@@ -21,7 +21,7 @@ pub(crate) enum Generator {
     /// A counter's digits between a prefix and a suffix.
     CounterText(String, Counter, String),
     Text(Pattern),
-    /// Random bytes; `fixed` has no length before them.
+    /// Generates a random Avro `bytes` value, or with `is_fixed` a `fixed` value, which has no length prefix.
     Bytes {
         length: Range<i64>,
         is_fixed: bool,

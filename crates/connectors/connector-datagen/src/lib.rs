@@ -1,13 +1,13 @@
 //! A source of sample records, with the class name, settings and offsets of Confluent's Datagen connector.
 //!
-//! `schema` turns an Avro schema with `arg.properties` into a `generator`, which writes Avro's binary encoding. The Avro converter's
-//! reader makes Connect's values of that, so types map as they do for a topic in Avro.
+//! The module `schema` compiles an Avro schema with `arg.properties` into a generator of binary Avro records. The Avro converter decodes
+//! those into Connect values, so types map as they do for an Avro topic.
 //!
 //! Invariants
 //! - A record depends only on the schema, its number and the seed before it, so a restarted task continues the same sequence.
 //! - A schema is refused if its records can exceed a size limit, or if it has a property that is not implemented.
 //!
-//! What it does not know: the random numbers of the Java connector. The same seed gives other values here.
+//! This crate does not reproduce the Java connector's random numbers, so the same seed gives different values.
 
 mod generator;
 mod pattern;
@@ -24,7 +24,7 @@ use headwater_connector_api::{
 use settings::{DatagenConfig, Settings};
 use task::{TASK_ID, Task};
 
-/// Confluent's `DatagenConnector`.
+/// A source connector that generates sample records, compatible with Confluent's `DatagenConnector`.
 pub struct DatagenSource;
 
 #[async_trait]

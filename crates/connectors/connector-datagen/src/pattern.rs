@@ -9,7 +9,8 @@ use crate::random::Random;
 
 /// The most repetitions that `*`, `+` and `{n,}` add to their minimum.
 const MAX_EXTRA_REPETITIONS: u32 = 8;
-/// A class that has more characters, such as `.` or `\d`, gives only its printable ASCII, or else its first ones.
+/// The size limit of a regex character class. A larger class, such as `.` or `\d`, is reduced to its printable ASCII characters, or else
+/// to its first characters.
 const MAX_CLASS_CHARS: usize = 256;
 
 pub(crate) enum Pattern {

@@ -1,4 +1,5 @@
-//! SplitMix64. Its whole state is the seed in an offset, so the algorithm must not change.
+//! The SplitMix64 random number generator. Its state is stored in source offsets to resume the same sequence after a restart, so the
+//! algorithm must not change.
 
 use std::ops::Range;
 

@@ -11,12 +11,13 @@ use crate::pattern::Pattern;
 
 const PROPERTIES: &str = "arg.properties";
 const MAX_RECORD_BYTES: i64 = 8 << 20;
-/// Each use of a named type counts again, so that references cannot multiply the work.
+/// The maximum size of an Avro schema with its named types expanded. Each use of a type counts again, so that references cannot multiply
+/// the work.
 const MAX_EXPANDED_BYTES: usize = 8 << 20;
 const MAX_DEPTH: usize = 32;
 const DEFAULT_LENGTH: Range<i64> = 8..16;
 const DAY_MS: i64 = 86_400_000;
-/// Dates and timestamps are before 2030 by default.
+/// The days from 1970 to 2030, the default range of generated dates and timestamps.
 const DEFAULT_DAYS: i64 = 21_915;
 
 pub(crate) fn compile(schema: &Json) -> Result<Generator> {

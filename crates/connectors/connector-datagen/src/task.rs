@@ -1,4 +1,4 @@
-//! Generates the records that are due, and stores the state after them.
+//! The Datagen source task: generates records at the configured rate, and stores the generator state in the source offsets.
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;

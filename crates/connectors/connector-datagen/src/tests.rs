@@ -27,7 +27,7 @@ async fn generate(
     Ok(batch.records)
 }
 
-/// Four values of a field of this type.
+/// Generates four records with one field of this Avro type, and returns the field's values separated by spaces.
 async fn values(field_type: &Json) -> Result<String> {
     let schema = json!({"type": "record", "name": "a.R", "fields": [{"name": "f", "type": field_type}]});
     let records = generate(("schema.string", &schema.to_string()), 4, &mut SourceOffsets::new()).await?;

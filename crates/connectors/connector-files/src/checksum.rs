@@ -5,7 +5,7 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
-/// The checksum of no bytes.
+/// The checksum of empty input, which is the initial value.
 pub(crate) const EMPTY: u32 = 0x811c_9dc5;
 const END_BYTES: u64 = 4096;
 const BUFFER_BYTES: usize = 16 << 10;
@@ -22,7 +22,7 @@ pub(crate) fn extend(mut checksum: u32, file: &File, range: Range<u64>) -> io::R
     Ok(checksum)
 }
 
-/// Covers the first and the last 4 KiB before `position`.
+/// The checksum of the first and the last 4 KiB of the file's content before `position`.
 pub(crate) fn of_ends(file: &File, position: u64) -> io::Result<u32> {
     let length = position.min(END_BYTES);
     extend(extend(EMPTY, file, 0..length)?, file, position - length..position)

@@ -1,4 +1,4 @@
-//! What the three connectors do with files in the same way.
+//! File handling shared by the file source, file sink and directory source connectors.
 
 use std::fs::{File, Metadata};
 use std::io;
@@ -49,10 +49,10 @@ pub(crate) fn io_error(action: &str, path: impl std::fmt::Display) -> impl FnOnc
     }
 }
 
-/// None if the file does not exist. Opening anything but a regular file, such as a pipe, could block forever.
+/// Opens a regular file; `None` if it does not exist. Other file types are rejected, because opening a pipe could block forever.
 pub(crate) fn open(path: &std::path::Path) -> io::Result<Option<(File, Metadata)>> {
     let opened = path.metadata().and_then(|metadata| match metadata.is_file() {
-        // The path may name another file by now.
+        // Read the metadata again from the opened file, because the path may have been replaced since the check.
         true => File::open(path).and_then(|file| file.metadata().map(|metadata| (file, metadata))),
         false => Err(io::Error::other("it is not a regular file")),
     });

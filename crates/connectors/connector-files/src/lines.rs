@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead};
 
-/// Far more than a broker accepts by default; it bounds the memory that a file without line breaks takes.
+/// The maximum line length, which bounds the memory for a file without line breaks. It is far above a broker's default record size limit.
 pub(crate) const MAX_LINE_BYTES: usize = 16 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +58,7 @@ impl<R: BufRead> Lines<R> {
                         self.line.extend_from_slice(lf);
                         break 2 * lf.len();
                     }
-                    // The file is incomplete, so an LF may still follow this CR.
+                    // Wait for more input: the file is incomplete, so an LF may still follow this CR.
                     if ahead.len() < lf.len() && !self.is_complete {
                         return Ok(None);
                     }
@@ -72,7 +72,8 @@ impl<R: BufRead> Lines<R> {
         Ok(Some(&self.line[..self.line.len() - end_bytes]))
     }
 
-    /// Appends whole units, up to and including one that may end the line. False at the end of the input.
+    /// Appends whole code units to the current line, up to and including the next possible CR or LF. Returns false at the end of the
+    /// input.
     fn extend(&mut self) -> io::Result<bool> {
         let width = if self.units == Units::Bytes { 1 } else { 2 };
         let buffer = self.input.fill_buf()?;
@@ -112,7 +113,7 @@ mod tests {
         for seed in seeds(1000) {
             let random = &mut Random::new(seed);
             let units = *random.pick(&[Units::Bytes, Units::Utf16Le, Units::Utf16Be]);
-            // The code units of the two letters contain the bytes of LF and CR.
+            // Include U+010A and U+0D0A, whose UTF-16 code units contain the bytes of LF and CR.
             let text: String = (0..random.below(20))
                 .map(|_| *random.pick(&["a", "\n", "\r", "\r\n", "\u{10a}", "\u{d0a}"]))
                 .collect();

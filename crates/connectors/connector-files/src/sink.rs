@@ -75,9 +75,9 @@ enum Output {
 }
 
 fn append_to(path: &Path) -> io::Result<File> {
-    // Opening a pipe for reading too does not wait for another process.
+    // Open with read access too, so that opening a named pipe does not block until it has a reader.
     let mut file = OpenOptions::new().read(true).append(true).create(true).open(path)?;
-    // A crash or a full disk can leave a part of a line, which must not become the start of the next record.
+    // Terminate a partial last line, left by a crash or a full disk, so that it does not become the start of the next record.
     let mut last = *b"\n";
     if let Some(position) = file.metadata()?.len().checked_sub(1) {
         file.read_exact_at(&mut last, position)?;
@@ -85,7 +85,7 @@ fn append_to(path: &Path) -> io::Result<File> {
     if last != *b"\n" {
         file.write_all(b"\n")?;
     }
-    // The name of a new file must be durable too.
+    // Sync the parent directory, so that a new file's directory entry is durable.
     ignore_unsupported(File::open(std::path::absolute(path)?.parent().unwrap_or(path))?.sync_all())?;
     Ok(file)
 }

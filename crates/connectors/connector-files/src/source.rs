@@ -68,7 +68,8 @@ impl Connector for FileStreamSource {
         })
         .await
         {
-            // Report the full path, because a relative path is not resolved against the user's working directory.
+            // Show the missing file's absolute path in the warning, because a relative path is not resolved against the user's working
+            // directory.
             Ok(Some(missing)) => vec![Problem::warning(FILE, waiting_for(&missing.to_string_lossy()))],
             outcome => files::problems(FILE, outcome.map(drop)),
         }

@@ -103,7 +103,7 @@ impl Tail {
         Ok(batch)
     }
 
-    /// The file is opened for each batch, because its name may belong to another one by now.
+    /// Reads the file's new lines. The path is reopened for each batch, because the file may have been rotated.
     fn read(&mut self, path: &Path) -> io::Result<Vec<Record>> {
         let Some((file, _)) = files::open(path)? else { return Ok(Vec::new()) };
         if self.cursor.matches(&file)? && !self.is_rotated_before_first_line(&file)? {
@@ -114,9 +114,10 @@ impl Tail {
             _ => self.find_rotated(path),
         };
         let gap = match rotated {
-            // logrotate creates the new file before it signals the writer, which appends to the old one until then.
+            // Keep reading the rotated file while the new one is empty: logrotate creates the new file before it signals the writer to
+            // switch.
             Some(rotated) if file.metadata()?.len() == 0 => return self.read_lines(rotated, false),
-            // The rotated file may have received more lines before its rotation.
+            // Read the rest of the rotated file first, because it may have received more lines before its rotation.
             Some(rotated) => match self.read_lines(rotated, true)? {
                 records if records.is_empty() => {
                     "If it was rotated more than once, the files in between were not read"
@@ -176,7 +177,8 @@ impl Tail {
         }
         self.cursor = Cursor {
             position: lines.position,
-            // If the file was truncated meanwhile, the next read finds it shorter than the position.
+            // Ignore a checksum failure: if the file was just truncated, the next read detects that it is shorter than the stored
+            // position.
             checksum: checksum::of_ends(&file, lines.position).ok(),
             inode: Some(file.metadata()?.ino().cast_signed()),
         };

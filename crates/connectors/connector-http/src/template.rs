@@ -4,7 +4,7 @@ use headwater_connect_data::{ConnectError, Result};
 use headwater_http_client::header::{HeaderMap, HeaderName, HeaderValue};
 use headwater_http_client::{Url, parse_url, push_encoded};
 
-/// The limit of most servers is lower, and that of the HTTP library is 64 KiB.
+/// The maximum length of a rendered URL. Most servers allow less, and the HTTP library allows 64 KiB.
 const MAX_URL_BYTES: usize = 32 << 10;
 
 /// The text of a variable; `None` if it has no value.
@@ -30,7 +30,7 @@ impl Template {
         self.0.iter().skip(1).step_by(2).map(String::as_str)
     }
 
-    /// Values are not searched for further variables.
+    /// Replaces the template's variables with their escaped values. Variables inside those values are not expanded.
     pub(crate) fn render(&self, variables: Variables<'_>, escape: fn(&mut String, &str)) -> Result<String> {
         let mut text = self.0[0].clone();
         for [name, literal] in self.0[1..].as_chunks().0 {

@@ -1,4 +1,4 @@
-//! The `connection.*` settings of all three connectors.
+//! The `connection.*` settings that the JDBC sink and source connectors share.
 
 use headwater_connect_data::{
     ConfigProblem, FromSetting, Properties, RawValue, Secret, Setting, Validator, settings,
@@ -22,7 +22,7 @@ settings! {
     /// The classes differ in the name of the user's setting. Each reads both names.
     pub(crate) struct ConnectionConfig(user_setting: &str) {
         .group("Database");
-        // The URL may contain a password.
+        // The JDBC URL is declared as a secret, because it may contain a password.
         /// A JDBC URL of PostgreSQL, MySQL, MariaDB or SQLite, such as jdbc:postgresql://localhost/shop.
         url: Secret = password(URL).required();
         .define(string(user_setting).high().doc("The database user."));

@@ -1,6 +1,6 @@
 //! Sink and polling source connectors for PostgreSQL, MySQL, MariaDB and SQLite.
 //!
-//! They accept the class names and settings of Confluent's JDBC connectors and of Debezium's JDBC sink.
+//! These connectors accept the class names and settings of Confluent's JDBC connectors and of Debezium's JDBC sink.
 //!
 //! Invariants
 //! - The sink commits before `put` returns, and leaves each table as if it had written the records one by one. Names from
@@ -8,7 +8,7 @@
 //! - The source's offset never passes a row that it has not returned, or one that an open transaction has already written.
 //! - Decimals never pass through floating-point numbers unless a setting asks for it, and the machine's time zone is never used.
 //!
-//! What it does not know: drivers, Kafka's clients, retries and the dead-letter queue.
+//! Out of scope for this crate: database drivers, Kafka clients, retries and the dead-letter queue.
 
 mod connection;
 mod sink;

@@ -55,7 +55,7 @@ pub(crate) fn parse_timestamp(text: &str) -> Option<Nanos> {
     let zone_start = text.get(10..)?.find(['Z', '+', '-']).map_or(text.len(), |at| at + 10);
     let (local, zone) = text.split_at(zone_start);
     let local: DateTime = match local.trim_end().split_once('-') {
-        // The year must be converted first, because it decides whether February has 29 days.
+        // Convert a BC year to its ISO 8601 number before parsing the date, because that number determines whether February has 29 days.
         Some(("0001", rest)) if is_bc => format!("0000-{rest}").parse(),
         Some((year, rest)) if is_bc => {
             format!("-{:06}-{rest}", year.parse::<u16>().ok()?.checked_sub(1)?).parse()
@@ -90,7 +90,7 @@ pub(crate) fn to_local(instant: Nanos, zone: &TimeZone) -> Nanos {
 
 /// The instant at which a clock in the zone shows a time; the earlier one if there are two.
 pub(crate) fn to_instant(local: Nanos, zone: &TimeZone) -> Nanos {
-    // jiff's instants end a day before its dates, and 9999-12-31 is a common value.
+    // Fall back to offset arithmetic for the common value 9999-12-31, which is a valid jiff date but beyond jiff's timestamp range.
     let exact = civil(local).and_then(|time| zone.to_timestamp(time).ok());
     exact.map_or_else(|| 2 * local - to_local(local, zone), Timestamp::as_nanosecond)
 }

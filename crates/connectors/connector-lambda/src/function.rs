@@ -86,7 +86,7 @@ fn refusal(response: &Response) -> ConnectError {
         response.header("x-amzn-errortype").and_then(|text| text.split(':').next()).unwrap_or_default();
     let kind = match (response.status.as_u16(), error_type) {
         (413, _) | (_, "InvalidRequestContentException") => ErrorKind::Data,
-        // The function is being created or updated.
+        // Retry on an expired token, and on status 409, which means that the function is being created or updated.
         (409, _) | (_, "ExpiredTokenException") => ErrorKind::Retriable,
         _ if response.is_retriable() => ErrorKind::Retriable,
         _ => ErrorKind::Fatal,

@@ -1,6 +1,7 @@
 //! A sink that invokes an AWS Lambda function with batches of records, with Confluent's class name, settings and payload.
 //!
-//! `task` cuts batches by count and by bytes, and `function` sends one and classifies the response.
+//! The `task` module splits records into batches by count and size. The `function` module invokes Lambda with one batch and classifies
+//! the response.
 //!
 //! Invariants:
 //! - Delivery is at least once, and in order within a partition. A task has one invocation in flight.
@@ -20,7 +21,7 @@ use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTa
 use function::Function;
 use settings::{FUNCTION_NAME, LambdaConfig};
 
-/// Confluent's `AwsLambdaSinkConnector`.
+/// A sink connector that invokes an AWS Lambda function, compatible with Confluent's `AwsLambdaSinkConnector`.
 pub struct LambdaSink;
 
 #[async_trait]
@@ -38,7 +39,7 @@ impl Connector for LambdaSink {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker itself reports settings that fail `ConfigDef` validation.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
         let Ok(config) = LambdaConfig::declaration().parse(properties) else { return Vec::new() };
         config.aws.validate(context).err().into_iter().chain(config.reporter.cluster_warning()).collect()
     }

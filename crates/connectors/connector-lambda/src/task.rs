@@ -1,4 +1,4 @@
-//! Turns records into payloads.
+//! The Lambda sink task: converts records to payloads and invokes the function with them.
 
 use std::time::Duration;
 
@@ -33,7 +33,8 @@ pub(crate) fn start(config: &LambdaConfig, context: Context) -> Result<Box<dyn S
 }
 
 impl Invoker {
-    /// The payload that starts with the first record, and the number of its records. An error is that of the first record.
+    /// Builds one Lambda payload from as many leading records as fit, and returns it with their count. Fails only if the first record is
+    /// invalid or too large.
     fn payload(&self, records: &[SinkRecord]) -> Result<(Vec<u8>, usize)> {
         let limit = self.function.max_payload_bytes();
         let mut payload = [b"[", event_json(&records[0])?.as_slice()].concat();
@@ -75,7 +76,8 @@ impl Destination for Invoker {
         let SinkRecord { partition, offset, .. } = record;
         match self.on_error {
             OnError::Fail => return put.report(index, error.message()),
-            // `behavior.on.error` covers only failures of the Lambda function, not a record that cannot be serialized.
+            // Always report a record that cannot be serialized, because `behavior.on.error` applies only to failures of the Lambda
+            // function.
             _ if event_json(record).is_err() => return put.report(index, error.message()),
             OnError::Log => self.context.warn(format!(
                 "The record at offset {offset} of {}-{} was skipped. {error}",
@@ -91,7 +93,7 @@ impl Destination for Invoker {
 fn event_json(SinkRecord { record, partition, offset }: &SinkRecord) -> Result<Vec<u8>> {
     fn member(out: &mut Vec<u8>, prefix: &str, data: &SchemaAndValue) -> Result<()> {
         out.extend_from_slice(prefix.as_bytes());
-        // A tombstone may have a required schema.
+        // Ignore the schema of a null value, because a tombstone may carry a non-optional schema.
         let schema = data.schema.as_ref().filter(|_| !data.value.is_null());
         json::write(out, schema, &data.value, json::Options::default())
     }

@@ -27,7 +27,7 @@ pub(crate) struct Extent {
     pub end: i64,
 }
 
-/// One direction between two clusters.
+/// A replication flow from a source cluster to a target cluster.
 pub(crate) struct Flow {
     pub config: FlowConfig,
     pub naming: Naming,
@@ -51,7 +51,8 @@ impl Flow {
         TopicPartition { topic: self.naming.remote(&source.topic), partition: source.partition }
     }
 
-    /// Whether the copies must equal the source's topics. Transforms can change, drop and reroute records.
+    /// Whether this is a migration, in which target topics must equal the source topics. False with transforms, which can change, drop
+    /// and reroute records.
     pub(crate) fn is_migration(&self) -> bool {
         self.config.topics.is_migration && self.config.transforms.is_empty()
     }
@@ -137,7 +138,8 @@ impl Flow {
         Ok(usize::try_from(setting.value).ok().map(|wanted| wanted.min(brokers) as i16))
     }
 
-    /// Creates a compacted topic with one partition. An existing topic needs no permission to create one.
+    /// Creates a compacted single-partition topic if it is missing. The topic is described first, so that the CREATE permission is not
+    /// needed if it exists.
     pub(crate) async fn ensure_internal_topic(
         &self,
         cluster: Cluster,
@@ -186,7 +188,7 @@ impl Flow {
     ) -> Result<Option<T>> {
         match outcome {
             Ok(value) => Ok(Some(value)),
-            // The topic or group was deleted in the meantime, or is not created yet.
+            // Skip, without a warning, a topic or group that was just deleted or is not created yet.
             Err(error)
                 if error.is(ErrorCode::UnknownTopicOrPartition) || error.is(ErrorCode::GroupIdNotFound) =>
             {
@@ -264,7 +266,8 @@ fn problem(cluster: Cluster, error: &ConnectError) -> Problem {
     Problem { is_warning: error.is_retriable(), ..Problem::error(setting, error.message()) }
 }
 
-/// `source.cluster.*`, overlaid with `consumer.*` and then `source.consumer.*`; likewise for the other clusters and roles.
+/// Merges the client settings for a cluster and role. For the source consumer, `source.consumer.*` overrides `consumer.*`, which
+/// overrides `source.cluster.*`.
 pub(crate) fn client_settings(properties: &Properties, cluster: Cluster, role: &str) -> Properties {
     const NOT_OF_CLIENTS: [&str; 6] =
         ["alias", "timeout.ms", "poll.timeout.ms", "group.id", "enable.auto.commit", "transactional.id"];
@@ -275,8 +278,8 @@ pub(crate) fn client_settings(properties: &Properties, cluster: Cluster, role: &
             |(name, value): (&String, &String)| Some((name.strip_prefix(&prefix)?.to_owned(), value.clone()));
         settings.extend(properties.iter().filter_map(strip));
     }
-    // `override.*` settings are for the worker's own clients. `config.providers` would read files without the worker's allowed-path
-    // check.
+    // Drop `override.*`, which is for the worker's own clients, and `config.providers`, which would read files without the worker's
+    // allowed-path check.
     settings.retain(|name, _| {
         !NOT_OF_CLIENTS.contains(&name.as_str())
             && !name.starts_with("override.")
@@ -285,7 +288,7 @@ pub(crate) fn client_settings(properties: &Properties, cluster: Cluster, role: &
     settings
 }
 
-/// Work that is due at once, and then after each interval.
+/// A periodic timer that expires immediately, and then after each interval.
 pub(crate) struct Timer {
     interval: Option<Duration>,
     next: Option<Instant>,
@@ -297,7 +300,7 @@ impl Timer {
         Self { interval, next: interval.map(|_| Instant::now()) }
     }
 
-    /// Whether the work is due. If so, the next interval begins.
+    /// Returns whether the timer has expired, and if so restarts it.
     pub(crate) fn take(&mut self) -> bool {
         let is_due = self.next.is_some_and(|next| next <= Instant::now());
         if is_due {
@@ -306,14 +309,14 @@ impl Timer {
         is_due
     }
 
-    /// Waits until the work is due, but no longer than a poll may.
+    /// Waits until the timer expires, but at most `POLL_TIMEOUT`.
     pub(crate) async fn wait(&self) {
         let limit = Instant::now() + POLL_TIMEOUT;
         sleep_until(self.next.map_or(limit, |next| next.min(limit))).await;
     }
 }
 
-/// A checkpoint or a heartbeat.
+/// Builds a checkpoint or heartbeat record for partition 0 of `topic`.
 pub(crate) fn internal_record(topic: &str, key: Vec<u8>, value: Vec<u8>, timestamp_ms: i64) -> Record {
     let bytes = |bytes| SchemaAndValue::new(Schema::optional(SchemaType::Bytes), bytes);
     Record {

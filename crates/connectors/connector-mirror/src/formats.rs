@@ -7,14 +7,15 @@ use crate::offset_map::Run;
 
 /// The first field of the values of checkpoints and heartbeats.
 const VERSION: [u8; 2] = [0, 0];
-/// Our addition to an offset sync: the length of the run that ends at its offsets. Kafka's connectors ignore headers.
+/// A Headwater-specific offset sync header: the number of records, consecutive in both clusters, that end at the sync's offsets. Kafka's
+/// connectors ignore headers.
 const RUN_HEADER: &str = "headwater.run.length";
 
 pub(crate) fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// Says at which offsets of the target some records of a source partition are.
+/// An offset sync, which maps offsets of a source partition to those of the same records in the target cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct OffsetSync {
     pub source: TopicPartition,
@@ -49,7 +50,7 @@ impl OffsetSync {
     }
 }
 
-/// A group's offset in the source, and its translation.
+/// A consumer group's committed offset in the source cluster, and the equivalent offset in the target cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Checkpoint {
     pub group: String,
@@ -94,7 +95,7 @@ fn partition_bytes(partition: &TopicPartition) -> Vec<u8> {
 }
 
 fn string(text: &str) -> Vec<u8> {
-    // Kafka's names and offset metadata are within this limit.
+    // Truncate the string to fit its 16-bit length. Kafka's names and offset metadata are never that long.
     let bytes = &text.as_bytes()[..text.floor_char_boundary(i16::MAX as usize)];
     [&(bytes.len() as i16).to_be_bytes()[..], bytes].concat()
 }

@@ -16,7 +16,8 @@
 //! - An offset sync is durable before the source offsets of its records are committed.
 //! - Only the offset syncs topic is ever written in the source cluster.
 //!
-//! This crate does not know the worker. The worker's producer writes the records, so its cluster must be the target.
+//! This crate does not depend on the Connect worker. Mirrored records are written by the worker's producer, so the worker must be
+//! connected to the target cluster.
 
 mod checkpoint;
 mod cluster;

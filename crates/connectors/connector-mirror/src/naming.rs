@@ -10,7 +10,7 @@ const SERVICE_TOPIC_PREFIX: &str = "_headwater-";
 pub(crate) struct Naming {
     pub source_alias: String,
     pub target_alias: String,
-    /// Topics keep their names, except those of heartbeats.
+    /// Whether `IdentityReplicationPolicy` applies: mirrored topics keep their source names, except heartbeat topics.
     pub is_identity: bool,
     separator: String,
     internal_separator: String,

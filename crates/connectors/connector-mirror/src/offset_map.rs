@@ -1,7 +1,8 @@
 //! The translation of one partition's offsets from the source (upstream) to the target (downstream).
 //!
-//! Offsets differ because either log has gaps: transaction markers, aborted and compacted records, repeated records. Inside a known
-//! run the translation is exact. Elsewhere it is the end of the previous run, so a consumer may repeat records and skips none.
+//! Source and target offsets differ because of transaction markers and aborted, compacted or duplicated records. Translation is exact
+//! within a range known to be consecutive in both clusters. Other offsets map to the end of the previous such range, so a consumer may
+//! re-read records but skips none.
 
 /// The maximum number of mirrored offset ranges kept for a partition.
 const MAX_RUNS: usize = 1024;
@@ -25,7 +26,7 @@ impl Run {
         self.downstream + self.length
     }
 
-    /// Appends `next` if it follows without a gap in both clusters.
+    /// Extends this range of mirrored offsets by `next`, if that is contiguous with it in both clusters. Returns whether it was.
     pub(crate) fn extend(&mut self, next: Self) -> bool {
         let follows = (self.upstream_end(), self.downstream_end()) == (next.upstream, next.downstream);
         self.length += if follows { next.length } else { 0 };
@@ -33,10 +34,10 @@ impl Run {
     }
 }
 
-/// The offsets between two known runs, or before the first.
+/// A gap in the offset mapping: the offsets between two known mirrored ranges, or before the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Gap {
-    /// The offset that was looked up.
+    /// The source cluster offset whose translation was requested.
     pub upstream: i64,
     pub upstream_start: i64,
     pub upstream_end: i64,
@@ -44,7 +45,7 @@ pub(crate) struct Gap {
     pub downstream_end: i64,
 }
 
-/// Where a source offset is in the target.
+/// The result of translating a source cluster offset to the target cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Location {
     /// The source record's copy has this target offset.
@@ -65,12 +66,13 @@ pub(crate) struct OffsetMap {
 impl OffsetMap {
     pub(crate) fn add(&mut self, run: Run) {
         let runs = &mut self.runs;
-        // The target's log was truncated or created again, so earlier runs say nothing about it.
+        // Discard all earlier offset mappings if the target offsets go backward, which means that the target log was truncated or
+        // recreated.
         if let Some(last) = runs.last().filter(|last| run.downstream < last.downstream_end()) {
             self.was_truncated = run.downstream > 0 && run.upstream >= last.upstream_end();
             runs.clear();
         }
-        // Records were copied again. The later copy counts, because the earlier one may be aborted.
+        // If source records were mirrored again, replace their earlier mapping, because the earlier copy may have been aborted.
         runs.truncate(runs.partition_point(|it| it.upstream < run.upstream));
         if let Some(last) = runs.last_mut() {
             last.length = last.length.min(run.upstream - last.upstream);
@@ -80,7 +82,8 @@ impl OffsetMap {
         }
         runs.push(run);
         if runs.len() > MAX_RUNS {
-            // Most groups are near the end. The older half loses every second run, so the distances grow with the age.
+            // Bound the memory by dropping every second offset range of the older half. Most groups are near the log end, where the
+            // mapping stays exact.
             let mut index = 0;
             runs.retain(|_| {
                 index += 1;
@@ -109,7 +112,8 @@ impl OffsetMap {
         }
     }
 
-    /// Where a consumer continues in the target; `None` for an offset before all known runs.
+    /// Translates a source offset to the target offset at which a consumer resumes; `None` for an offset before all known mirrored
+    /// ranges.
     pub(crate) fn translate(&self, upstream: i64) -> Option<i64> {
         let run = self.runs[..self.runs.partition_point(|it| it.upstream <= upstream)].last()?;
         Some(run.downstream + (upstream - run.upstream).min(run.length))

@@ -68,7 +68,7 @@ impl Scanner {
         Ok(Self { cluster, consumer: consumer.map_err(|error| cluster.error(error))? })
     }
 
-    /// Offsets before the log start offset are skipped.
+    /// Starts reading an offset range of a partition. Offsets before the log start offset are skipped.
     pub(crate) async fn scan(&mut self, partition: &TopicPartition, offsets: Range<i64>) -> Result<Scan<'_>> {
         if !offsets.is_empty() {
             let error = |error| self.cluster.error(error);
@@ -78,7 +78,7 @@ impl Scanner {
         Ok(Scan { scanner: self, partition: partition.clone(), unread: offsets, polled: VecDeque::new() })
     }
 
-    /// The first record in a range.
+    /// Reads the first record in an offset range of a partition and returns its digest; `None` if the range has no record.
     pub(crate) async fn first(
         &mut self,
         partition: &TopicPartition,

@@ -1,4 +1,5 @@
-//! The shared suite and the checks of settings. `conformance/services/connectors` runs the connectors in a worker.
+//! Runs the shared connector test suite and configuration checks on the mirror connectors. `conformance/services/connectors` tests them
+//! in a worker.
 
 use std::ops::Range;
 

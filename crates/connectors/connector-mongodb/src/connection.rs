@@ -118,7 +118,7 @@ impl Deployment {
                 _ => Vec::new(),
             };
             let client = Client::with_options(options)?;
-            // The driver reads the temporary TLS files only once, when it creates the client.
+            // The temporary TLS files can be deleted now, because the driver reads them only when it creates the client.
             drop(files);
             let mut hello = client.database("admin").run_command(doc! { "hello": 1 }).await;
             if hello.as_ref().is_err_and(|error| code(error) == Some(COMMAND_NOT_FOUND)) {

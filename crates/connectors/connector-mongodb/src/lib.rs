@@ -1,7 +1,8 @@
 //! Connectors for MongoDB: change capture with Debezium's events or those of MongoDB's own connector, and MongoDB's sink.
 //!
-//! Both sources are one task (`source/`), which reads a snapshot and then a change stream, and a `Format` that turns raw BSON into
-//! records and positions into offsets. The sink (`sink/`) turns each record into a write, and sends runs of writes as ordered commands.
+//! Both source connectors share one task implementation (`source/`), which reads a snapshot and then a change stream. Each has a `Format`
+//! that converts raw BSON to records and positions to source offsets. The sink (`sink/`) converts each record to a write, and batches
+//! consecutive writes into ordered commands.
 //!
 //! Invariants
 //! - The change stream's position is taken before the snapshot and is part of every offset, so no change is missed.
@@ -9,7 +10,7 @@
 //! - Values from records are never read as query or update operators.
 //! - A file that a connection string names is opened only if the worker allows it.
 //!
-//! What it does not know: Kafka, converters and retries.
+//! Out of scope for this crate: Kafka clients, converters and retries.
 
 mod connection;
 mod extended_json;

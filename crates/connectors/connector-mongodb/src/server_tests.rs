@@ -11,14 +11,14 @@ use mongodb::{Client, Database};
 use crate::extended_json::parse_document;
 use crate::{DebeziumSource, MongoSink, MongoSource};
 
-/// The collection `items` of a database of its own.
+/// A test fixture: a dedicated MongoDB database with the collection `items`, and the connector settings for it.
 struct Items {
     database: Database,
     properties: Properties,
 }
 
 impl Items {
-    /// The settings suit all three connectors.
+    /// Creates a test fixture with settings that work for both source connectors and the sink.
     async fn new(name: &str, more: &[(&str, &str)]) -> Self {
         let uri = std::env::var("MONGODB_URI").expect("MONGODB_URI is set");
         let client = Client::with_uri_str(&uri).await.expect("a client");

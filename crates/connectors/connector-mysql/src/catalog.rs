@@ -1,4 +1,4 @@
-//! The present definitions of a server's tables, and whether they also hold at an earlier position.
+//! Reads the current table definitions from a MySQL server, and checks whether they are also valid at an earlier binlog position.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -46,14 +46,14 @@ impl Catalog {
             match connection.definition(&id).await {
                 Ok((sql, definition)) => catalog.tables.push(Entry { id, definition, estimated_rows, sql }),
                 Err(error) if error.is_retriable() || settings.captures(&id) => return Err(error),
-                // Skip an uncaptured table, because the user may have no privileges on it.
+                // Ignore a failure to read an uncaptured table's definition, because the user may have no privileges on it.
                 Err(_) => {}
             }
         }
         Ok(catalog)
     }
 
-    /// The tables that may have had another definition at `position`. Call it after [`Self::read`].
+    /// Scans the binlog for tables whose definition may have changed since `position`. Call it after [`Self::read`].
     pub async fn changed_since(
         connection: &mut Connection,
         session: &Session,
@@ -78,7 +78,7 @@ impl Catalog {
         schemas
     }
 
-    /// The schema changes that drop and create everything.
+    /// The schema change records for a snapshot, with DDL that drops and recreates all databases and tables in the catalog.
     pub fn records(&self, session: &Session, source: &Source) -> Vec<Record> {
         let Session { schema_changes: Some(changes), events, server, .. } = session else {
             return Vec::new();

@@ -1,6 +1,7 @@
 //! The connector's two classes.
 
-/// Captures the changes of one server, with one task. The class chooses only names and defaults: each works with both servers.
+/// The change data capture connector for one MySQL or MariaDB server, with a single task. The variant selects only names and defaults;
+/// both work with either server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BinlogConnector {
     MySql,

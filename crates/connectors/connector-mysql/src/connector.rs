@@ -34,7 +34,7 @@ impl Connector for BinlogConnector {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker itself reports settings that fail `ConfigDef` validation.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
         if !config_def(*self).validate(properties).is_empty() {
             return Vec::new();
         }

@@ -1,4 +1,4 @@
-//! The block `source` of MySQL and MariaDB.
+//! The `source` block of MySQL and MariaDB change events.
 
 use std::sync::Arc;
 

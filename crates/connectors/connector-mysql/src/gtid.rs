@@ -9,7 +9,7 @@ use mysql_async::Sid;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Gtid {
-    /// The source is a UUID, or a UUID, a colon and a tag.
+    /// A MySQL GTID. `source` is the originating server's `UUID` or `UUID:TAG`.
     MySql {
         source: String,
         number: u64,
@@ -38,7 +38,8 @@ impl fmt::Display for Gtid {
     }
 }
 
-/// The transactions before a position. Its text has only letters, digits and `_:,-`, so it needs no escaping in SQL.
+/// A GTID set: the transactions executed before a binlog position. Its text has only letters, digits and `_:,-`, so it needs no escaping
+/// in SQL.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GtidSet {
     MySql(Intervals),
@@ -81,7 +82,7 @@ impl GtidSet {
             (Self::MariaDb(domains), Gtid::MariaDb { domain, server, sequence }) => {
                 domains.insert(domain, (server, sequence));
             }
-            // An empty text does not tell the kind of server.
+            // Adopt the flavor of the added GTID, because a set parsed from an empty string could be MySQL's or MariaDB's.
             (_, Gtid::MySql { source, number }) => {
                 *self = Self::MySql(Intervals([(source, vec![(number, number)])].into()))
             }

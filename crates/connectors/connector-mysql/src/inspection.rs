@@ -1,4 +1,4 @@
-//! What keeps the connector from working on a server, and what would surprise its user.
+//! Checks a MySQL server for problems: errors that prevent change capture, and warnings about unexpected behaviour.
 
 use headwater_change_events::{list, null_default_warning};
 use headwater_connect_data::{ConnectError, Result};
@@ -40,7 +40,7 @@ pub async fn problems(
     Ok(problems)
 }
 
-/// Whether the binary log gets the changes of the captured tables. A running task repeats this.
+/// Finds the server settings that would keep changes of captured tables out of the binlog. A running task repeats this check.
 pub async fn log_problems(
     connection: &mut Connection,
     settings: &Settings,
@@ -72,7 +72,7 @@ pub async fn log_problems(
         let has = |list: &str, database: &str| {
             list.split(',').any(|name| *server.table_id(name, "").database == *database)
         };
-        // The server does not look at binlog-ignore-db if it has binlog-do-db.
+        // Ignore `binlog-ignore-db` if `binlog-do-db` is set, as the server does.
         let is_logged =
             |database: &str| if only.is_empty() { !has(&ignored, database) } else { has(&only, database) };
         let tables = connection.tables(server).await?.into_iter().map(|(id, _)| id);
@@ -142,7 +142,7 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
         ("log_bin_compress", "OFF"),
     ];
     let mut problems = Vec::new();
-    // A snapshot without streaming needs only a binlog position, so only the first variable is checked.
+    // A snapshot without streaming needs only a binlog position, so it checks only that the binlog is enabled.
     for (name, expected) in &required[..if settings.streams() { required.len() } else { 1 }] {
         let found = server.variable(name);
         if !found.is_empty() && found != *expected {

@@ -1,4 +1,4 @@
-//! The offset: Debezium's fields, and ours for the version of the definitions and the progress of a snapshot.
+//! The MySQL connector's source offset: Debezium's fields, plus Headwater's for the schema history version and snapshot progress.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub struct Progress {
     pub events: i64,
     /// The number of rows of the next binlog event that have already been sent.
     pub rows: i64,
-    /// The records of each table, with `provide.transaction.metadata`.
+    /// The transaction's number of change events for each table, if `provide.transaction.metadata` is enabled.
     pub counts: BTreeMap<String, i64>,
 }
 
@@ -45,7 +45,7 @@ pub struct Cursor {
     /// The index and the name of the table that the snapshot is reading.
     pub index: usize,
     pub table: String,
-    /// Only for a key of one integer.
+    /// The key of the last row that the snapshot has sent; set only if the table's key is a single integer column.
     pub key: Option<i128>,
 }
 
@@ -56,7 +56,7 @@ pub struct Offset {
     pub snapshot: Option<Cursor>,
     /// The version of the stored table definitions; `None` in Debezium's offsets.
     pub schema_version: Option<i64>,
-    /// The identity of the server that has the position's file. None in Debezium's offsets.
+    /// The identity of the MySQL server whose binlog file the position refers to. `None` in offsets written by Debezium.
     pub server: Option<String>,
     pub incremental: SnapshotQueue,
 }
@@ -64,7 +64,7 @@ pub struct Offset {
 impl Offset {
     pub fn parse(fields: &Fields) -> Result<Self> {
         let invalid = |what: &str| ConnectError::fatal(format!("The offset {fields} needs {what}."));
-        // The REST API's users also write numbers as strings.
+        // Accept numbers as strings too, as users write them when they alter offsets through the REST API.
         let number = |name: &str| fields.integer(name).or_else(|| fields.text(name)?.parse().ok());
         let is_true = |name: &str| fields.get(name).is_some_and(|value| value == true || value == "true");
         let gtids = fields

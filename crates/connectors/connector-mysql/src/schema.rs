@@ -13,7 +13,7 @@ pub struct TableId {
 }
 
 impl TableId {
-    /// `folds` is the server's `lower_case_table_names`.
+    /// Creates a table id. The names are lower-cased if `folds` is set, which follows the server's `lower_case_table_names`.
     pub fn new(database: &str, name: &str, folds: bool) -> Self {
         let fold = |name: &str| if folds { name.to_lowercase().into() } else { name.into() };
         Self { database: fold(database), name: fold(name) }
@@ -50,9 +50,9 @@ pub struct Definition {
     pub columns: Vec<Column>,
     /// The primary key, or a unique key in its place.
     pub key: Vec<String>,
-    /// It stays set when the key is dropped.
+    /// Whether the table has ever had a unique key. It stays set after that key is dropped.
     pub has_unique_key: bool,
-    /// The candidates for `key`. Empty if the table has a primary key.
+    /// The unique indexes that can serve as the table's key. Empty if the table has a primary key.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unique_indexes: Vec<UniqueIndex>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -94,7 +94,7 @@ pub struct Column {
     pub labels: Vec<String>,
     #[serde(rename = "required")]
     pub is_required: bool,
-    /// AUTO_INCREMENT or ON UPDATE, as Debezium uses the word.
+    /// Whether the column is "generated" in Debezium's sense: it has AUTO_INCREMENT or ON UPDATE.
     #[serde(rename = "generated")]
     pub is_generated: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -103,7 +103,7 @@ pub struct Column {
     pub comment: Option<String>,
 }
 
-/// The types that are stored and converted in the same way.
+/// A category of MySQL column types that are stored and converted in the same way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Family {
     Boolean,

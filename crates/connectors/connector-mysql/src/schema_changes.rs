@@ -131,7 +131,7 @@ impl SchemaChanges {
     }
 }
 
-/// The part of a statement that concerns its `index`-th table.
+/// The DDL text for the `index`-th table of a statement. A DROP or RENAME of several tables is split into one statement per table.
 pub fn part_of(sql: &str, statement: &Statement, index: usize) -> String {
     match statement {
         Statement::DropTables(ids) => format!("DROP TABLE {}", ids[index].quoted()),

@@ -1,4 +1,5 @@
-//! The lists that select tables. The offset has a copy, so that a task can name the tables that were added since.
+//! The database and table include and exclude lists. They are copied into the source offset, so that a restarted task can report newly
+//! included tables.
 
 use headwater_change_events::list;
 use headwater_connect_data::{Properties, Result};
@@ -8,7 +9,7 @@ use crate::server::Connection;
 use crate::session::Session;
 use crate::settings::Settings;
 
-/// The offset's field: a JSON object of those [`SETTINGS`] that are set.
+/// The source offset field that records the connector's table selection: a JSON object of the [`SETTINGS`] that are set.
 pub const FIELD: &str = "headwater_selection";
 
 const SETTINGS: [&str; 6] = [

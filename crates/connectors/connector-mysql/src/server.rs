@@ -14,7 +14,8 @@ use crate::offset::Position;
 use crate::schema::{Definition, TableId};
 use crate::settings::Settings;
 
-/// With an empty `sql_mode`, SHOW CREATE TABLE has its standard format and CHAR values are not padded.
+/// The session settings of each connection. With an empty `sql_mode`, SHOW CREATE TABLE has its standard format and CHAR values are not
+/// padded.
 const SETUP: &str = "SET sql_mode = '', sql_quote_show_create = 1";
 const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'server_id', 'log_bin', 'gtid_mode', 'binlog_format', \
     'binlog_row_image', 'binlog_row_value_options', 'log_bin_compress', 'binlog_transaction_compression', 'lower_case_table_names', \
@@ -99,7 +100,7 @@ impl Connection {
             return Ok(true);
         }
         if server.is_mariadb {
-            // Unlike SHOW SLAVE STATUS, SHOW GLOBAL STATUS needs no privilege.
+            // On MariaDB, detect replication with SHOW GLOBAL STATUS, which unlike SHOW SLAVE STATUS needs no privilege.
             return Ok(self
                 .rows("SHOW GLOBAL STATUS LIKE 'Slaves_running'")
                 .await?
@@ -116,14 +117,14 @@ impl Connection {
         position(file, &offset, Some(&gtids).filter(|_| server.has_gtids && !server.is_mariadb))
     }
 
-    /// MariaDB tells the position of a transaction WITH CONSISTENT SNAPSHOT.
+    /// The binlog position of the current WITH CONSISTENT SNAPSHOT transaction, as MariaDB reports it.
     pub async fn snapshot_position(&mut self) -> Result<Position> {
         let (file, offset) = self.committed_offset().await?;
         let [gtids] = self.row(&format!("SELECT BINLOG_GTID_POS({}, {offset})", literal(&file))).await?;
         position(file, &offset.to_string(), Some(&gtids))
     }
 
-    /// The file and offset up to which MariaDB's queries see the log.
+    /// The binlog file and offset up to which committed transactions are visible to MariaDB queries.
     pub async fn committed_offset(&mut self) -> Result<(String, u64)> {
         match &self.rows("SHOW STATUS LIKE 'binlog_snapshot_%'").await?[..] {
             [[_, file], [_, offset]] => position(file.clone(), offset, None).map(|it| (it.file, it.offset)),
@@ -161,7 +162,8 @@ impl Server {
         let is_mariadb = variable("version").contains("MariaDB");
         let mut numbers = variable("version").split('.').map(|number| number.parse().unwrap_or(0));
         let version = (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0));
-        // Only this table has the ids of MariaDB's collations that apply to several character sets.
+        // From MariaDB 10.10, read `collation_character_set_applicability`, the only table with the ids of collations that apply to
+        // several character sets.
         let table = if is_mariadb && version >= (10, 10) {
             "collation_character_set_applicability"
         } else {
@@ -188,7 +190,7 @@ impl Server {
         self.variables.get(name).map_or("", String::as_str)
     }
 
-    /// Names the server whose files a position refers to.
+    /// The server's `server_uuid` (MySQL) or `server_id` (MariaDB), which identifies whose binlog files a position refers to.
     pub fn identity(&self) -> &str {
         self.variable(if self.is_mariadb { "server_id" } else { "server_uuid" })
     }
@@ -197,7 +199,8 @@ impl Server {
         TableId::new(database, name, self.folds_names)
     }
 
-    /// The GTID set by which to request the log, which also works on another server after a failover.
+    /// The GTID set from which to request the binlog; `None` if GTIDs are unavailable or ignored. Unlike a file position, it stays valid
+    /// on another server after a failover.
     pub fn usable_gtids<'a>(&self, settings: &Settings, position: &'a Position) -> Option<&'a GtidSet> {
         let is_wanted = self.has_gtids && !settings.config.ignores_gtids;
         position.gtids.as_ref().filter(|set| is_wanted && !set.is_empty())

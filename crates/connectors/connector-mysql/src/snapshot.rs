@@ -25,13 +25,14 @@ use crate::session::Session;
 use crate::table::Table;
 use crate::types::{Cell, DateTime};
 
-/// An unknown column or table: it was dropped or renamed after the snapshot began.
+/// MySQL's error codes for an unknown column and an unknown table. During a snapshot they mean that it was dropped or renamed after the
+/// snapshot began.
 const DEFINITION_CHANGED: [u16; 2] = [1054, 1146];
 
-/// Records, and the last row among them. The last chunk has no cursor.
+/// A batch of snapshot records with the position of its last row, which is `None` in the snapshot's final batch.
 pub type Chunk = (Vec<Record>, Option<Cursor>);
 
-/// The driver's result borrows its connection, so the reader is a future that `poll` drives.
+/// A running snapshot. Its reader is a future that `poll` drives, because the driver's result set borrows its connection.
 pub struct Snapshot {
     reader: Fuse<BoxFuture<'static, Result<()>>>,
     chunks: mpsc::Receiver<Chunk>,
@@ -131,7 +132,7 @@ impl Scan {
         };
         let order =
             order.filter(|column| matches!(definition.columns[*column].family(), Family::Integer { .. }));
-        // The user may lack the privilege to read the other columns.
+        // Select only the needed columns, because the user may lack the privilege to read the others.
         let needed =
             (0..definition.columns.len()).filter(|column| table.uses(*column) || order == Some(*column));
         let mut columns: Vec<_> = needed.map(|column| quoted(&definition.columns[column].name)).collect();
@@ -161,7 +162,7 @@ impl Scan {
     }
 }
 
-/// A row waits for the next one, which tells whether it is the last of its table or of the snapshot.
+/// A snapshot row that is held back until the next one shows whether it is the last of its table or of the snapshot.
 struct HeldRow {
     scan: Arc<Scan>,
     row: KeyedRow,
@@ -177,7 +178,7 @@ struct Reader {
     held: Option<HeldRow>,
     /// The row count of the table that the snapshot is reading.
     rows: u64,
-    /// The log has been searched for DDL from the transaction's start up to here.
+    /// The position up to which the binlog has been searched for DDL since the snapshot's transaction began.
     searched: Position,
     changed: ChangedTables,
 }
@@ -189,7 +190,7 @@ impl Reader {
         _lock: Option<Connection>,
         scans: Vec<Arc<Scan>>,
     ) -> Result<()> {
-        // Text then arrives in its column's character set, as in the log.
+        // Disable result conversion, so that text arrives in its column's character set, as it does in the binlog.
         connection.run("SET character_set_results = binary").await?;
         for scan in &scans {
             info!(connector = self.session.context.connector_name(), table = %scan.table.id, "reading a table for the snapshot");
@@ -205,8 +206,8 @@ impl Reader {
         Ok(())
     }
 
-    /// Locks the table and checks that no DDL has changed it since the snapshot began. A table renamed into its place would return its
-    /// own earlier rows without an error.
+    /// Locks the table and checks that no DDL has changed it since the snapshot began. Without this check, another table renamed to this
+    /// name would be read without an error.
     async fn lock_unchanged(&mut self, connection: &mut Connection, scan: &Scan) -> Result<()> {
         let id = &scan.table.id;
         // This query takes a metadata lock on the table, which lasts until the transaction ends.
@@ -270,7 +271,8 @@ impl Reader {
         Ok(())
     }
 
-    /// Adds the previous row to the batch, and returns its cursor if the batch is then full.
+    /// Holds back `next` and adds the previous row to the batch, because a row's snapshot marker depends on the row after it. If the
+    /// batch is then full, returns the snapshot position of the added row.
     fn hold(&mut self, next: HeldRow) -> Option<Cursor> {
         let is_last_in_table = next.is_first;
         let previous = self.held.replace(next)?;
@@ -300,7 +302,7 @@ impl Reader {
     async fn send(&mut self, cursor: Option<Cursor>) {
         let records = mem::replace(&mut self.batch, Batch::start()).records;
         self.sender.send((records, cursor)).await.expect("the receiver outlives the reader");
-        // Lets `poll` return the chunk before the next one is read.
+        // Yield, so that `poll` returns this snapshot chunk before the next one is read.
         tokio::task::yield_now().await;
     }
 }

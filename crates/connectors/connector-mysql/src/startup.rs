@@ -1,4 +1,4 @@
-//! Decides how a task begins, and finds the position and the definitions that it begins with.
+//! Task startup: decides whether to take a snapshot or resume streaming, and finds the initial binlog position and table definitions.
 
 use std::sync::Arc;
 
@@ -15,10 +15,11 @@ use crate::session::Session;
 use crate::settings::{LockingMode, SnapshotMode};
 use crate::snapshot::Snapshot;
 
-/// The errors for a missing privilege.
+/// The MySQL error codes for denied access or a missing privilege.
 const ACCESS_DENIED: [u16; 3] = [1044, 1045, 1227];
 
-/// The offset to continue from, and the snapshot that comes first.
+/// Determines how the task starts. Returns the source offset to continue from, and the snapshot to take before streaming, if one is
+/// needed.
 pub async fn begin(
     mut connection: Connection,
     session: &Arc<Session>,
@@ -44,7 +45,8 @@ pub async fn begin(
             table.id
         )));
     }
-    // After an interrupted snapshot the stream starts where the first attempt did. Otherwise it would miss changes of rows that were sent.
+    // When resuming an interrupted snapshot, keep the first attempt's binlog position. Streaming from a later one would miss changes to
+    // rows that were already sent.
     let offset = resumed.unwrap_or_else(|| {
         schemas.replace(&catalog.schemas(&changed));
         Offset { position: position.clone(), snapshot: Some(Cursor::default()), ..Offset::default() }
@@ -53,7 +55,7 @@ pub async fn begin(
     Ok((offset, Some(snapshot)))
 }
 
-/// The stored offset, unless a new snapshot replaces it.
+/// Returns the stored source offset if the task can resume from it, or `None` if it must start with a new snapshot.
 async fn resumable(
     connection: &mut Connection,
     session: &Session,
@@ -111,7 +113,8 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
     binlog::missing(settings, server, position).await
 }
 
-/// Completes stored definitions that have a unique index as their key but not its name, which DROP INDEX needs.
+/// Adds the missing index names to stored definitions of tables that use a unique index as their key. The names are needed to apply a
+/// later DROP INDEX.
 async fn add_unique_indexes(
     connection: &mut Connection,
     session: &Session,
@@ -151,14 +154,16 @@ async fn recover(
         _ => Catalog::changed_since(connection, session, &offset.position).await?,
     };
     schemas.replace(&catalog.schemas(&changed));
-    // Debezium may have counted MariaDB's annotations of rows, which we do not receive.
+    // On MariaDB, resend the open transaction from its start: Debezium's event count may include annotate-rows events, which this
+    // connector does not receive.
     if session.server.is_mariadb {
         offset.progress = Progress::default();
     }
     Ok(())
 }
 
-/// Starts the snapshot's transaction, and returns the position that it sees and the lock that must stay.
+/// Starts the snapshot's consistent-read transaction. Returns its binlog position and, if a lock must stay held, the connection that
+/// holds the lock.
 async fn begin_transaction(
     connection: &mut Connection,
     session: &Session,
@@ -190,11 +195,11 @@ async fn lock(session: &Session) -> Result<Connection> {
     let Session { settings, server, .. } = session;
     let mut connection = Connection::open(settings).await?;
     tracing::info!(connector = session.context.connector_name(), "blocking writers for the snapshot");
-    // Limit the wait, because a pending lock request already blocks writers.
+    // Set a timeout for acquiring the snapshot's read lock, because even a pending lock request blocks writers.
     let timeout_s = settings.config.lock_timeout.as_secs().max(1);
     connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;
     let outcome = match connection.0.query_drop("FLUSH TABLES WITH READ LOCK").await {
-        // Hosted servers do not allow the global lock.
+        // Fall back to locking the captured tables, because managed database services do not allow the global read lock.
         Err(mysql_async::Error::Server(error)) if ACCESS_DENIED.contains(&error.code) => {
             let tables = connection.tables(server).await?.into_iter().filter(|(id, _)| settings.captures(id));
             let locks: Vec<_> = tables.map(|(id, _)| format!("{} READ", id.quoted())).collect();

@@ -14,7 +14,7 @@ use crate::schema::{Column, Definition, TableId};
 use crate::session::Session;
 use crate::types::{Cell, Kind};
 
-/// Built once for each definition of a table, because converters cache by the identity of a schema.
+/// A captured table with its Connect schemas. It is built once per table definition, because converters cache by schema identity.
 pub struct Table {
     pub id: TableId,
     pub topic: Arc<str>,
@@ -23,7 +23,7 @@ pub struct Table {
     pub envelope: Schema,
     key: Option<Projection>,
     value: Projection,
-    /// The columns of the definition's key, whatever `message.key.columns` says.
+    /// Selects the key columns of the table's own definition, ignoring any `message.key.columns` override.
     identity: Projection,
     failures: ConversionFailures,
 }
@@ -71,7 +71,7 @@ impl Table {
         })
     }
 
-    /// Whether the key or the value has the column.
+    /// Whether the column appears in the key or value of the table's change events.
     pub fn uses(&self, column: usize) -> bool {
         self.key.iter().chain([&self.value]).flat_map(|it| &it.fields).any(|field| field.column == column)
     }

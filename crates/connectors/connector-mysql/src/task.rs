@@ -36,10 +36,10 @@ pub struct Task {
     phase: Phase,
     /// Batches that are complete, to be returned first.
     ready: VecDeque<SourceBatch>,
-    /// The last offset that went into `ready`.
+    /// The last source offset that was attached to a batch queued for the worker.
     reported: Option<Offset>,
     next_poll: Option<Instant>,
-    /// The value of [`selection::FIELD`].
+    /// The serialized table include and exclude lists, which each source offset stores in [`selection::FIELD`].
     selection: String,
 }
 
@@ -120,7 +120,7 @@ impl Task {
         Ok(())
     }
 
-    /// Changed definitions go first, in the order that [`Schemas::take_changes`] requires.
+    /// Queues a batch for `poll`. Changed table definitions are queued before it, in the order that [`Schemas::take_changes`] requires.
     fn enqueue(&mut self, records: Vec<Record>, offset: Offset, boundary: Boundary) {
         let prefix = &self.session.settings.common.prefix;
         let position = |offset: &Offset| {
@@ -182,7 +182,7 @@ impl SourceTask for Task {
     }
 
     async fn stop(&mut self) {
-        // The driver reads a result to its end before it closes the connection.
+        // Kill the snapshot's connection on the server, because the driver would read the whole result set before closing it.
         if let Phase::Snapshot(snapshot, _) = &self.phase {
             let (sql, settings) = (format!("KILL {}", snapshot.connection_id), &self.session.settings);
             let _ = timeout(STOP_TIMEOUT, async { Connection::open(settings).await?.run(&sql).await }).await;

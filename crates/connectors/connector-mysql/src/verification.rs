@@ -82,7 +82,7 @@ impl SourceTables for BinlogConnector {
         let end = Offset::parse(task_position)?;
         require_same_server(end.server.as_deref(), session.server.identity())?;
         let mut own = scan_properties(properties, tables);
-        // Without GTIDs, only the lock ensures that MySQL's snapshot sees every transaction that was streamed.
+        // Without GTIDs, use minimal snapshot locking: only the lock ensures that MySQL's snapshot sees every streamed transaction.
         if session.server.usable_gtids(&session.settings, &end.position).is_none()
             && session.settings.config.locking_mode != LockingMode::None
         {
@@ -102,8 +102,8 @@ impl SourceTables for BinlogConnector {
     }
 }
 
-/// `None` if a new connection reaches another server than the task's, whose log positions mean nothing to the task.
-/// It has GTIDs only if the task tracks them, which it does not if they were enabled after its snapshot.
+/// The binlog's current end, as a source offset. `None` if a new connection reaches a different server than the task's, whose positions
+/// are not comparable. GTIDs are included only if the task tracks them, which it does not if they were enabled after its snapshot.
 pub async fn end_position(task: &Session, tracks_gtids: bool) -> Result<Option<Fields>> {
     let mut connection = Connection::open(&task.settings).await?;
     let server = Server::inspect(&mut connection).await?;

@@ -32,7 +32,7 @@ pub fn command_properties(mut properties: Properties) -> Result<Properties> {
     if let Some(unknown) = properties.keys().find(|name| !is_known(name)) {
         return Err(ConnectError::config(format!("The relay has no setting {unknown}.")));
     }
-    // With the server in the name, the relays of two shards do not become each other's standby.
+    // Include the database server in the connector's name, so that the relays of two shards do not become each other's standby.
     let name = format!("outbox-{}-{}", settings.database, settings.table);
     let name = name.replace(|c: char| !c.is_alphanumeric() && !"._".contains(c), "-");
     if !properties.contains_key("value.converter") {

@@ -52,7 +52,8 @@ impl Event {
         Ok(record)
     }
 
-    /// As in Debezium, a value that the pattern does not match is the topic itself.
+    /// The event's topic, derived from its routing column. As in Debezium, a value that the routing pattern does not match is used
+    /// unchanged.
     fn topic(&self, settings: &Settings) -> Result<String, String> {
         let route = self.route.as_deref().ok_or("The column that chooses the topic is null.")?;
         let topic = settings.topic_pattern.replace(route, &settings.topic_replacement);

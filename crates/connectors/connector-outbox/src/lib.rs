@@ -1,7 +1,8 @@
 //! The outbox relay: a source connector that sends each row of an outbox table exactly once.
 //!
-//! The relay reads unsent rows in the order of their sequence numbers, has the worker commit them in one Kafka transaction
-//! together with a receipt, and then marks or deletes them. A new task first settles the rows of the stored receipt.
+//! The relay reads unsent rows in sequence order, has the worker commit them in one Kafka transaction with a receipt (a source offset
+//! that lists the rows), and then marks them as sent or deletes them. A new task first does that last step for the rows of the stored
+//! receipt.
 //!
 //! Invariants
 //! - There is no cursor, so a row that commits late is read by a later poll.
@@ -9,7 +10,7 @@
 //! - A row that has failed holds back the later rows of its aggregate, and no others. This state is in the table.
 //! - One task at a time has the table's lock. Safety does not depend on it: Kafka fences all but one task of a connector.
 //!
-//! What it does not know: Kafka's clients, and the worker.
+//! Out of scope for this crate: Kafka clients and the Connect worker.
 
 mod command;
 mod event;

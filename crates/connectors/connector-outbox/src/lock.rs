@@ -10,9 +10,10 @@ use headwater_database::{Connection, Database};
 use crate::settings::Settings;
 
 pub(crate) enum TableLock {
-    /// An advisory lock of the session, with the query that releases it.
+    /// An advisory lock held by the database session, with the SQL query that releases it.
     Session(String),
-    /// SQLite has no such locks. This is a file beside the database: closing the database file itself would drop SQLite's locks.
+    /// A lock on a file next to the SQLite database, which has no advisory locks. The database file itself is not used, because closing
+    /// it would drop SQLite's own locks.
     File(File),
 }
 

@@ -15,7 +15,7 @@ const POST_TIMEOUT: Duration = Duration::from_secs(10);
 const POST_RETRIES: u32 = 2;
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 
-/// JSON without the payload. Chat services show its field `text`.
+/// The JSON notification about a failing outbox row, without the row's payload. Chat services display its `text` field.
 pub(crate) fn body(table: &TableName, event: &Event, error: &str) -> String {
     let (sequence, failures) = (event.sequence, event.failures + 1);
     let body = serde_json::json!({

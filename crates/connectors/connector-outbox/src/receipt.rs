@@ -1,4 +1,4 @@
-//! The source offset: which rows the last Kafka transaction contained.
+//! The outbox connector's source offset, which identifies the outbox rows sent in the last Kafka transaction.
 
 use std::ops::RangeInclusive;
 
@@ -7,7 +7,8 @@ use headwater_connector_api::Fields;
 
 use crate::event::Event;
 
-/// More rows than any batch has. It bounds the work for an offset that was edited.
+/// The maximum number of outbox rows that a stored source offset may list. No real batch is this large; the limit bounds the work of
+/// parsing a manually edited offset.
 const MAX_ROWS: usize = 10_000;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -38,7 +39,7 @@ impl Receipt {
         Self { sequences: events.iter().map(|event| event.sequence).collect(), digest }
     }
 
-    /// There is one partition: a connector has one table.
+    /// The connector's source partition. It is constant, because a connector reads one outbox table.
     pub(crate) fn partition() -> Fields {
         Fields::new().with("outbox", "sent")
     }

@@ -33,9 +33,11 @@ pub(crate) struct Relay {
     lock: TableLock,
     /// The rows of the batch that the worker has yet to commit or reject.
     in_flight: Vec<Event>,
-    /// Whether the stored offset names rows. An idle relay clears it, so that rows that a user resets are sent again.
+    /// Whether the stored source offset lists outbox rows as sent. An idle relay clears that list, so that rows that a user resets to
+    /// unsent are sent again.
     has_receipt: bool,
-    /// The rows to request. It shrinks while rows are large, because rows past a batch's size are read in vain.
+    /// The number of outbox rows to request per query. It shrinks while rows are large, to avoid reading rows that do not fit into the
+    /// batch.
     limit: usize,
     next_poll: Instant,
     next_retry: Instant,
@@ -82,7 +84,8 @@ impl Relay {
         Ok(relay)
     }
 
-    /// Settles the last batch if the previous task ended between Kafka's commit and the database's.
+    /// Marks the last batch's rows as sent, or deletes them, if the previous task stopped between the Kafka commit and the database
+    /// commit.
     async fn recover(&mut self, receipt: &Receipt) -> Result<()> {
         self.has_receipt = !receipt.sequences.is_empty();
         let unsent = self.outbox.unsent_among(&mut self.connection, &receipt.sequences).await?;
@@ -114,8 +117,8 @@ impl Relay {
         Ok(events)
     }
 
-    /// Builds the batch for these rows. If some are invalid, postpones those and returns `None`, because they may block later rows of
-    /// their aggregates.
+    /// Converts outbox rows to a source batch. If some are invalid, postpones those and returns `None`, because later rows of the same
+    /// aggregates must not be sent before them.
     async fn batch(&mut self, events: Vec<Event>) -> Result<Option<SourceBatch>> {
         let (mut records, mut failures) = (Vec::with_capacity(events.len()), Vec::new());
         for (index, event) in events.iter().enumerate() {
@@ -161,11 +164,12 @@ impl Relay {
     }
 }
 
-/// Under SERIALIZABLE, the relay would make the transactions of writers fail.
+/// Sets the session's idle timeouts and, on PostgreSQL, READ COMMITTED. Under SERIALIZABLE, the relay would make writers' transactions
+/// fail.
 async fn configure_session(connection: &mut Connection, settings: &Settings) -> Result<()> {
     let seconds = (settings.poll_interval + IDLE_TIMEOUT).as_secs();
     let sql = match connection.dialect() {
-        // Before version 14 there is no idle_session_timeout.
+        // Set only the timeouts that `pg_settings` lists, because `idle_session_timeout` does not exist before PostgreSQL 14.
         Dialect::Postgres => format!(
             "SET default_transaction_isolation = 'read committed'; SET tcp_keepalives_idle = {seconds}; \
              SELECT set_config(name, '{seconds}s', false) FROM pg_settings \
@@ -226,7 +230,7 @@ impl SourceTask for Relay {
     }
 
     async fn stop(&mut self) {
-        // If this fails, closing the connection releases the lock.
+        // Ignore a failure to release the outbox lock, because closing the connection releases it too.
         if self.lock.release(&mut self.connection).await.is_ok() {
             tracing::info!(table = %self.settings.table, "released the outbox's lock");
         }

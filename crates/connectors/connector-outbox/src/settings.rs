@@ -60,7 +60,7 @@ settings! {
 settings! {
     struct RelayConfig {
         .group("Database");
-        // The URL may contain a password.
+        // The database URL is declared as a secret, because it may contain a password.
         /// The URL of a PostgreSQL, MySQL, MariaDB or SQLite database.
         url: Secret = password(URL).required();
         /// The database user.
@@ -178,7 +178,8 @@ impl Settings {
 
     /// The table's name within its server, the same with and without its default schema.
     pub(crate) fn lock_name(&self) -> String {
-        // PostgreSQL's locks belong to a database, and SQLite's to a file.
+        // The lock name needs the database only on MySQL: PostgreSQL's advisory locks are scoped to a database, and SQLite's lock to a
+        // file.
         let default_schema = match &self.database {
             Database::Postgres(server) => server.search_path.as_deref().unwrap_or("public"),
             Database::MySql(server) => &server.database,

@@ -7,7 +7,7 @@ use headwater_database::{Cell, Column, ColumnType, Connection, Dialect, Row, Tab
 use crate::event::Event;
 use crate::settings::Settings;
 
-/// A batch ends with the row that takes it past this size.
+/// The soft size limit for a batch of outbox rows, in bytes. The row that exceeds it is the last one included.
 pub(crate) const BATCH_BYTES: usize = 2 << 20;
 
 /// Rows per IN list. From 1,000 on, MariaDB turns the list into a join, which could wait for the locks of other rows.
@@ -21,7 +21,8 @@ const STATE_COLUMNS: [(&str, [&str; 3]); 4] = [
     ("last_error", ["text", "TEXT", "TEXT"]),
 ];
 
-/// The sequence, and the columns of Debezium's event router.
+/// The outbox table's sequence column and the columns that Debezium's event router expects, each with its type in PostgreSQL, MySQL and
+/// SQLite.
 const EVENT_COLUMNS: [(&str, [&str; 3]); 6] = [
     (
         "seq",
@@ -84,9 +85,9 @@ pub(crate) struct Outbox {
     dialect: Dialect,
     table: String,
     sequence: String,
-    /// `SELECT … FROM … WHERE` the row is unsent.
+    /// The start of the query that selects unsent outbox rows (`SELECT … FROM … WHERE …`).
     select_unsent: String,
-    /// The condition that no earlier row of the same aggregate has failed.
+    /// The SQL condition that an outbox row is not blocked by an earlier failed row of the same aggregate.
     is_not_held: String,
     /// Keeps MySQL from scanning a small table, where it would wait for the uncommitted rows of writers.
     index_hint: &'static str,
@@ -165,7 +166,7 @@ impl Outbox {
         let Self { table, select_unsent, is_not_held, sequence, .. } = self;
         let condition = match selection {
             Selection::Due => format!("retry_at <= {} AND {is_not_held}", self.time_after(0)),
-            // Only the relay sets retry_at. While no row has it, the database is spared a look-up for each row.
+            // Skip the per-row check for earlier failures if no row has `retry_at`. That is safe, because only the relay sets the column.
             Selection::Fresh => match connection
                 .query_cell(&format!("SELECT 1 FROM {table} WHERE retry_at IS NOT NULL LIMIT 1"))
                 .await?
@@ -220,7 +221,7 @@ impl Outbox {
                     self.is_among(rows)
                 )
             }
-            // With an IN list, MariaDB scans a small table in spite of the hint.
+            // Pass the sequence numbers as a UNION ALL subquery: with an IN list, MariaDB scans a small table despite the index hint.
             (true, Dialect::MySql) => {
                 let rows: Vec<String> = rows.iter().map(|row| format!("SELECT {row} AS n")).collect();
                 let rows = rows.join(" UNION ALL ");
@@ -305,7 +306,7 @@ impl Outbox {
     }
 }
 
-/// Binary ids, such as MySQL's `BINARY(16)`, are written in hexadecimal.
+/// Converts a cell to text. Binary ids, such as MySQL's `BINARY(16)`, become hexadecimal.
 fn text(cell: Cell) -> Option<String> {
     match cell {
         Cell::Bytes(bytes) => Some(HEXLOWER.encode(&bytes)),
@@ -329,7 +330,7 @@ fn check_state_columns(table: &Table, dialect: Dialect) -> Result<()> {
     )))
 }
 
-/// A column of integers is taken to have milliseconds since 1970.
+/// The SQL expression for a timestamp column in epoch milliseconds. An integer column is assumed to be in that unit already.
 fn epoch_ms(column: &Column, dialect: Dialect) -> String {
     let name = dialect.quote(&column.name);
     match (column.column_type, dialect) {

@@ -43,7 +43,7 @@ pub struct TableEntry {
     pub estimated_rows: u64,
     /// The table's `relfilenode`, which changes when the table is rewritten or truncated.
     pub file: u32,
-    /// Whether a query returns rows of one heap only, and may read their `ctid`.
+    /// Whether a snapshot can identify the table's rows by `ctid`: all rows are in one heap, and the user may read that column.
     pub has_row_addresses: bool,
     pub is_logged: bool,
     pub is_partitioned: bool,
@@ -105,14 +105,14 @@ pub struct Slot {
     pub plugin: String,
     pub database: String,
     pub is_active: bool,
-    /// The server has removed log that the slot needs.
+    /// Whether the server has removed WAL that the replication slot needs.
     pub is_lost: bool,
     pub confirmed: Lsn,
     pub retained_bytes: i64,
     pub lag_bytes: i64,
 }
 
-/// A connection with the types that were looked up through it.
+/// A connection for querying PostgreSQL's system catalogs, with a cache of column types by OID.
 pub struct Catalog {
     pub connection: Connection,
     types: HashMap<u32, PgType>,
@@ -176,7 +176,7 @@ impl Catalog {
         Ok(tables)
     }
 
-    /// The table as this connection sees it. A dropped one has no columns.
+    /// Reads a table's definition from the system catalogs, as visible to this connection. A dropped table has no columns.
     pub async fn define(&mut self, id: TableId) -> Result<TableDefinition> {
         let oid = id.oid;
         let sql = format!(
@@ -251,7 +251,7 @@ impl Catalog {
             let sql = format!(
                 "SELECT typname, typtype, typbasetype, typtypmod, typinput = 'array_in'::regproc, typelem, typdelim FROM pg_type WHERE oid = {oid}"
             );
-            // A type that was dropped after the change was written.
+            // Fall back to `text` for a type that was dropped after the change was written to the WAL.
             let Some(row) = self.connection.query(&sql).await?.pop() else {
                 return Ok(PgType { name: "text".to_owned(), ..resolved });
             };
@@ -278,7 +278,7 @@ impl Catalog {
     }
 
     pub async fn slot(&mut self, name: &str) -> Result<Option<Slot>> {
-        // PostgreSQL 12 has no column `wal_status`.
+        // Read `wal_status` through `to_jsonb`, because PostgreSQL 12 lacks that column.
         let sql = format!(
             "SELECT plugin, database, active, to_jsonb(s) ->> 'wal_status' = 'lost' OR restart_lsn IS NULL AND NOT active,
                coalesce(confirmed_flush_lsn, '0/0'), coalesce({END_OF_LOG} - restart_lsn, 0), coalesce({END_OF_LOG} - confirmed_flush_lsn, 0)
@@ -307,8 +307,8 @@ impl Catalog {
         self.connection.query_one(&format!("SELECT {END_OF_LOG}")).await?.parse(0)
     }
 
-    /// A commit is streamed once it is on disk, which is before queries see it, and long before if it waits for a synchronous
-    /// standby. Waits for about a second, and returns whether queries see all of these transactions.
+    /// Waits up to about a second for these transactions to become visible to queries, and returns whether they all are. A commit is
+    /// streamed once it is on disk, which is before it is visible, and long before if it waits for a synchronous standby.
     pub async fn await_visible(&mut self, xids: &[u32]) -> Result<bool> {
         for _ in 0..VISIBILITY_ATTEMPTS {
             let snapshot = self.connection.query_one("SELECT txid_current_snapshot()").await?;
@@ -322,7 +322,8 @@ impl Catalog {
     }
 }
 
-/// `snapshot` is `XMIN:XMAX:RUNNING,RUNNING`, with ids of 64 bits. Those of the log have 32, and wrap around.
+/// Whether all transactions in `xids` are visible in a PostgreSQL snapshot of the form `XMIN:XMAX:RUNNING,RUNNING`. The snapshot's ids
+/// have 64 bits; those from the WAL have 32 and wrap around.
 fn sees_all(snapshot: &str, xids: &[u32]) -> Option<bool> {
     let ids = snapshot.split([':', ',']).filter(|id| !id.is_empty());
     let ids: Vec<u32> = ids.map(|id| Some(id.parse::<u64>().ok()? as u32)).collect::<Option<_>>()?;
@@ -336,7 +337,7 @@ mod tests {
 
     #[test]
     fn visibility_holds_across_the_wraparound_of_transaction_ids() {
-        // 2^32 is 4294967296.
+        // This snapshot spans the transaction id wraparound at 2^32 = 4294967296.
         let snapshot = "4294967290:4294967306:4294967290,4294967301";
         for (xid, is_seen) in
             [(4_294_967_289, true), (4_294_967_290, false), (4, true), (5, false), (10, false)]

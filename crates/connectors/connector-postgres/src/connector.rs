@@ -1,4 +1,4 @@
-//! The connector's class.
+//! The `Connector` and `SourceConnector` implementations for PostgreSQL change data capture.
 
 use headwater_change_events::partition;
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
@@ -30,7 +30,7 @@ impl Connector for PostgresConnector {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker itself reports settings that fail `ConfigDef` validation.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
         if !config_def().validate(properties).is_empty() {
             return Vec::new();
         }

@@ -1,4 +1,4 @@
-//! The end of the log at the start of a verification, and whether the stream has reached it.
+//! Reads the end of the WAL when a table verification starts, and checks whether the replication stream has reached that position.
 
 use headwater_connect_data::Result;
 use headwater_connector_api::{Fields, now_us};
@@ -6,13 +6,13 @@ use headwater_connector_api::{Fields, now_us};
 use crate::catalog::Catalog;
 use crate::wire::Lsn;
 
-/// Added to the time within which PostgreSQL flushes an asynchronous commit.
+/// A safety margin, in microseconds, added to the longest time that PostgreSQL may take to flush an asynchronous commit.
 const FLUSH_MARGIN_US: i64 = 2_000_000;
-/// The field of an end position that has [`server_identity`].
+/// The name of the field in which a stored WAL end position holds the [`server_identity`].
 pub const SERVER: &str = "server";
 
-/// The WAL position that the stream must reach. It is the insert LSN, because queries see an asynchronous commit before it is flushed.
-/// Other WAL records may stay unflushed, but a commit is flushed within three times `wal_writer_delay`.
+/// The WAL position at which the stream has caught up with what queries can see. This is the insert LSN, because an asynchronous commit
+/// is visible before it is flushed. Other WAL records may stay unflushed, but a commit is flushed within three times `wal_writer_delay`.
 pub async fn end_position(catalog: &mut Catalog) -> Result<Fields> {
     let sql = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END, setting::int8 * 3000
         FROM pg_settings WHERE name = 'wal_writer_delay'";
@@ -22,7 +22,8 @@ pub async fn end_position(catalog: &mut Catalog) -> Result<Fields> {
     Ok(position.with(SERVER, server_identity(catalog).await?))
 }
 
-/// The microsecond of the server's start, because a standby has the system identifier and the timeline of its primary.
+/// Identifies a PostgreSQL server by its start time, to the microsecond. The system identifier and timeline would not do, because a
+/// standby shares them with its primary.
 pub async fn server_identity(catalog: &mut Catalog) -> Result<String> {
     let row = catalog.connection.query_one("SELECT extract(epoch FROM pg_postmaster_start_time())").await?;
     Ok(row.text(0).to_owned())

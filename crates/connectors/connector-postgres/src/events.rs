@@ -13,7 +13,8 @@ use crate::source::{SOURCE, Source};
 use crate::table::Table;
 use crate::wire::Lsn;
 
-/// The block `transaction` of an event at `lsn` that is the `order`-th of its table.
+/// Builds the `transaction` metadata field of the change event at `lsn`. `order` is the event's number among the transaction's events for
+/// the same table.
 pub fn transaction_block(transaction: &Transaction, lsn: Lsn, order: i64) -> Value {
     headwater_change_events::transaction_block(transaction.id(lsn).into(), transaction.event_count(), order)
 }
@@ -21,7 +22,7 @@ pub fn transaction_block(transaction: &Transaction, lsn: Lsn, order: i64) -> Val
 pub struct Events {
     pub envelopes: Envelopes,
     database: Value,
-    /// The last `sequence`, which all rows of a snapshot share.
+    /// The most recent value of the `source.sequence` field, cached because all rows of a snapshot share it.
     sequence: Option<([Option<Lsn>; 2], Value)>,
     binary: BinaryMode,
     messages: Topic,
@@ -91,7 +92,8 @@ impl Events {
         Struct::from_values(SOURCE.clone(), values).into()
     }
 
-    /// A JSON array of two strings, by which consumers can order events.
+    /// The `source.sequence` field: a JSON array of the last commit's LSN and the event's LSN as strings, by which consumers can order
+    /// events.
     fn sequence(&mut self, lsns: [Option<Lsn>; 2]) -> Value {
         let text = || match lsns.map(|lsn| lsn.map(Lsn::signed)) {
             [Some(commit), Some(lsn)] => format!(r#"["{commit}","{lsn}"]"#),

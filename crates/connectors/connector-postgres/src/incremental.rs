@@ -1,8 +1,8 @@
 //! Incremental snapshots: tables are read in key ranges while the stream continues. Rows in the signal table start and stop them.
 //!
-//! A chunk is read when queries see everything that was streamed so far, so it is not older than any event. It is sent when the stream
-//! has passed the end of the log at the time of the read. A row that changes in between is dropped from the chunk, because its event
-//! takes its place. These two watermarks are positions in the log, so nothing is written to the database.
+//! A chunk of table rows is read only once all streamed transactions are visible to queries, so it is not older than any emitted event.
+//! It is emitted when the stream passes the WAL end position at the time of the read. A row that changes in between is dropped from the
+//! chunk, because its change event supersedes it. Both watermarks are WAL positions, so nothing is written to the database.
 
 use std::collections::HashMap;
 
@@ -31,7 +31,8 @@ struct TableScan {
 }
 
 impl TableScan {
-    /// The columns that tell whether a change is to a row of the chunk.
+    /// The columns that match a streamed change to a row of the snapshot chunk: the table's unique columns, or else the scan's sort
+    /// columns.
     fn identity(&self) -> &[usize] {
         if self.table.unique_columns.is_empty() { &self.order } else { &self.table.unique_columns }
     }
@@ -136,7 +137,8 @@ impl Incremental {
         })
     }
 
-    /// Drops the changed row from the chunk, and returns its values for the unchanged TOAST columns of the new row.
+    /// Removes a row from the pending incremental snapshot chunk because a streamed change supersedes it. Returns the removed values,
+    /// which supply the change's unchanged TOAST columns.
     pub fn supersede(
         &mut self,
         table: &Table,

@@ -15,7 +15,8 @@ use crate::wire::Row;
 pub const TOAST_WARNING: &str =
     "Without REPLICA IDENTITY FULL, update events have a placeholder for large unchanged values of";
 
-/// Each is a setting, a query for OIDs of tables and optionally names of columns, and the text before their list.
+/// Checks for tables that cannot be captured reliably. Each entry has the connector setting to report, a query for the affected table
+/// OIDs and optionally column names, and the message that precedes their list.
 const CHECKS: [(&str, &str, &str); 5] = [
 ("database.user", "SELECT oid FROM pg_class WHERE relrowsecurity AND row_security_active(oid)",
 "Unless the user has BYPASSRLS, snapshots fail on tables with row-level security"),
@@ -66,7 +67,8 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     Ok(problems)
 }
 
-/// Where events will not be what a user expects. Validation and the task's status both show these.
+/// Warnings about tables and settings that would produce unexpected change events. Both configuration validation and the task status show
+/// them.
 pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Problem>> {
     const DEFAULTS: &str =
         "SELECT attrelid, attname FROM pg_attribute WHERE atthasdef AND attgenerated = '' AND NOT attnotnull";

@@ -10,7 +10,7 @@
 //! - A batch holds all records of a change, and memory does not grow with the size of a table or a transaction.
 //! - Names are quoted. The only SQL that is not ours comes from settings and signals that exist to carry SQL.
 //!
-//! What it does not know: Kafka's clients, converters and transforms. It does not reconnect; the worker starts a new task.
+//! Out of scope for this crate: Kafka clients, converters and transforms. The connector does not reconnect; the worker starts a new task.
 
 mod catalog;
 mod connector;

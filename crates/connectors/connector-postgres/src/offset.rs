@@ -24,7 +24,7 @@ pub enum Offset {
 /// Where an interrupted snapshot continues.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotCursor {
-    /// A hash of the list of tables. The cursor is void if the list changes.
+    /// A hash of the list of tables in the snapshot. If the list changes, the snapshot cannot resume from this position.
     pub tables: String,
     /// The index of the first table that is incomplete.
     pub table: usize,
@@ -39,27 +39,28 @@ pub type RowAddress = (u32, u16);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Position {
-    /// Every transaction that committed before this has been sent.
+    /// The LSN before which every committed transaction has been sent.
     pub complete: Lsn,
-    /// Whether `complete` is where a snapshot ended, and no commit has been seen since.
+    /// Whether the LSN `complete` is the one at which a snapshot ended, with no transaction commit streamed since.
     pub is_snapshot_end: bool,
-    /// The next transaction, if a part of it has been sent.
+    /// The progress within a transaction whose change events have only partly been sent; `None` between transactions.
     pub transaction: Option<Transaction>,
 }
 
-/// The rows of concurrent transactions interleave in the log, so an LSN orders changes only within one transaction.
+/// The progress within a partly sent transaction. Concurrent transactions interleave in the WAL, so an LSN orders changes only within one
+/// transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
     pub xid: u32,
-    /// The last message that was sent, and Debezium's name for its type.
+    /// The transaction's last replication message that was emitted to Kafka, with Debezium's name for its message type.
     pub last: Step,
     pub message_type: &'static str,
     /// The events of each table so far, with `provide.transaction.metadata`.
     pub counts: BTreeMap<String, i64>,
 }
 
-/// A place in a transaction. Rows that COPY inserts share an LSN, so they are counted. A logical message has the count 0,
-/// because its LSN is the end of its log record, where the next row can start.
+/// A position within a transaction: an LSN and a row count, because rows inserted by COPY share an LSN. A logical decoding message has
+/// the count 0, because its LSN is the end of its WAL record, where the next row can start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Step {
     pub lsn: Lsn,
@@ -77,9 +78,9 @@ impl Transaction {
         Self { xid, last: Step { lsn, rows: 0 }, message_type: "BEGIN", counts: BTreeMap::new() }
     }
 
-    /// Moves to `step`, unless that was sent before a restart.
+    /// Advances the position in the transaction to `step`. Returns false if that message was already sent before a restart.
     pub fn advance(&mut self, step: Step, message_type: &'static str) -> bool {
-        // The LSN of BEGIN can be after those of subtransactions.
+        // Treat any message after BEGIN as new, because the LSN of BEGIN can be higher than those of its subtransactions' changes.
         let is_new = self.message_type == "BEGIN" || step > self.last;
         if is_new {
             (self.last, self.message_type) = (step, message_type);
@@ -109,7 +110,8 @@ impl Position {
     pub fn to_fields(&self, time_us: i64) -> Fields {
         let fields = Fields::new().with("ts_usec", time_us).with("lsn_commit", self.complete.signed());
         let at = |fields: Fields, lsn: Lsn| fields.with("lsn", lsn.signed()).with("lsn_proc", lsn.signed());
-        // BEGIN has no LSN if the transaction has an origin.
+        // Store the last commit's position if the open transaction has no LSN yet, as after the BEGIN of a transaction with a replication
+        // origin.
         let Some(transaction) = self.transaction.as_ref().filter(|it| it.last.lsn != Lsn(0)) else {
             return at(fields, self.complete).with("messageType", "COMMIT");
         };
@@ -127,7 +129,7 @@ impl Position {
     }
 }
 
-/// The offset during a snapshot, or without a cursor after its last row.
+/// Builds the source offset for the initial snapshot. `cursor` is the position to resume from; `None` marks the snapshot as completed.
 pub fn snapshot_fields(lsn: Lsn, time_us: i64, cursor: Option<&SnapshotCursor>) -> Fields {
     let fields = Fields::new()
         .with("lsn", lsn.signed())
@@ -155,7 +157,7 @@ impl Offset {
         let Some(lsn) = lsn_of("lsn").or(lsn_of("lsn_proc")) else {
             return Err(ConnectError::fatal(format!("The offset {fields} has no number in the field lsn.")));
         };
-        // Before version 3, Debezium wrote a boolean.
+        // Accept a boolean in the offset's `snapshot` field too, as Debezium wrote it before version 3.
         let is_initial_snapshot = is_true("snapshot") || fields.text("snapshot") == Some("INITIAL");
         if is_initial_snapshot && !is_true("snapshot_completed") && !is_true("last_snapshot_record") {
             let cursor = fields.text(SNAPSHOT_CURSOR).and_then(|text| serde_json::from_str(text).ok());
@@ -177,7 +179,7 @@ impl Offset {
             });
             Transaction { xid: xid as u32, last: Step { lsn, rows }, message_type, counts: counts.collect() }
         });
-        // Without a known transaction, the one that contains `lsn` is sent from its start.
+        // If the stored offset has no transaction id, the transaction that contains `lsn` is resent from its start.
         let complete = lsn_of("lsn_commit")
             .map_or(lsn, |commit| if transaction.is_some() { commit } else { commit.max(lsn) });
         Ok(Self::Stream(Position { complete, is_snapshot_end: false, transaction }))

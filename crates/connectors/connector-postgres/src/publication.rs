@@ -1,4 +1,4 @@
-//! A publication as the catalog has it, and how it delivers a table's changes.
+//! Reads a PostgreSQL publication from the system catalog, and determines whether and how it publishes each table's changes.
 //!
 //! The view `pg_publication_tables` is not used: it locks the tables, so a long migration would stall the stream.
 
@@ -13,7 +13,7 @@ use crate::wire::literal;
 /// The comment on a publication that a connector has created.
 pub const CREATED_BY_CONNECTOR: &str = "Managed by Headwater Connect";
 
-/// The codes of `skipped.operations`, and the names of the option `publish`.
+/// Maps each operation code of Debezium's `skipped.operations` to its name in the `publish` option of a PostgreSQL publication.
 pub const OPERATIONS: [(char, &str); 4] =
     [('c', "insert"), ('u', "update"), ('d', "delete"), ('t', "truncate")];
 
@@ -42,7 +42,7 @@ pub struct Member {
 }
 
 pub struct Delivery<'a> {
-    /// The table under whose name the changes arrive.
+    /// The table that replication messages name: the table itself, or its topmost published ancestor with `publish_via_partition_root`.
     pub table: &'a TableId,
     /// The OID of the oldest catalog row that publishes the table's changes. It changes if the table is removed from the publication
     /// and added again.
@@ -51,7 +51,7 @@ pub struct Delivery<'a> {
 
 impl Publication {
     pub async fn find(catalog: &mut Catalog, settings: &Settings) -> Result<Option<Self>> {
-        // `to_jsonb` reads the columns that older versions lack.
+        // Read newer `pg_publication` columns through `to_jsonb`, so that the query also works on PostgreSQL versions that lack them.
         let sql = format!(
             "SELECT pubinsert, pubupdate, pubdelete, pubtruncate, oid, puballtables, to_jsonb(p) ->> 'pubviaroot' = 'true',
                to_jsonb(p) ->> 'pubgencols' = 's', obj_description(oid, 'pg_publication'),
@@ -110,7 +110,8 @@ impl Publication {
         })
     }
 
-    /// Whether the table's rows and changes belong to the topic of a captured ancestor.
+    /// Whether this table is a partition whose changes are published as those of a captured parent table, and so go to the parent's
+    /// topic.
     pub fn is_part_of_captured(&self, table: &TableEntry, settings: &Settings) -> bool {
         self.delivery(table).is_some_and(|it| *it.table != table.id && settings.captures(it.table))
     }
@@ -121,7 +122,7 @@ impl Publication {
             && self.tables.get(&id.oid).is_some_and(|member| member.has_row_filter)
     }
 
-    /// Whether the connector adds its captured tables.
+    /// Whether the connector adds its captured tables to this PostgreSQL publication itself.
     pub fn is_managed(&self, settings: &Settings) -> bool {
         let is_fallback = self.is_created_by_connector && !settings.config.publication_mode.is_set;
         !self.has_all_tables
@@ -135,7 +136,8 @@ impl Publication {
         OPERATIONS.into_iter().filter(is_required).map(|(_, name)| name).collect()
     }
 
-    /// Whether PostgreSQL refuses to update or delete rows of the table, given what follows its REPLICA IDENTITY.
+    /// Whether this publication makes PostgreSQL reject updates and deletes on the table if its replica identity is `identity`, such as
+    /// `NOTHING` or `FULL`.
     pub fn blocks_writes(&self, table: &TableEntry, identity: &str, major_version: u32) -> bool {
         let needs_identity = self.operations.iter().any(|name| ["update", "delete"].contains(name));
         let Some(delivery) = self.delivery(table).filter(|_| needs_identity && !table.is_partitioned) else {

@@ -18,7 +18,8 @@ pub struct Setup<'a> {
     pub tables: Vec<TableEntry>,
     pub publication: Option<Publication>,
     pub major_version: u32,
-    /// The OIDs of tables that appeared after the first start and were never delivered. They do not fail the task.
+    /// The OIDs of tables that appeared after the connector's first start and have never been replicated. These tables do not make the
+    /// task fail.
     pub new_tables: BTreeSet<u32>,
 }
 
@@ -58,7 +59,7 @@ impl<'a> Setup<'a> {
         self.tables.iter().filter(|table| self.settings.captures(&table.id))
     }
 
-    /// Runs the plan, and reads the result.
+    /// Executes the SQL statements that this setup phase needs in the source database, then reloads the tables and the publication.
     pub async fn apply(&mut self, catalog: &mut Catalog, phase: SetupPhase, context: &Context) -> Result<()> {
         let statements = self.plan(phase)?.statements;
         if statements.is_empty() {
@@ -78,7 +79,7 @@ impl<'a> Setup<'a> {
                     self.settings.publication
                 )));
             }
-            // Retry, because another connector has made the same change concurrently.
+            // Return a retriable error, because another connector has made the same change to the publication concurrently.
             Err(error) => return Err(ConnectError::retriable(error.message())),
         }
         Ok(())
@@ -184,7 +185,8 @@ impl<'a> Setup<'a> {
         Ok(Plan { statements, publication })
     }
 
-    /// Adds the captured tables that a managed publication lacks, and returns their list. A new table waits for a replica identity.
+    /// Adds missing captured tables to a publication that the connector manages, and returns the list of added tables. A new table is not
+    /// added until it has a replica identity.
     fn add_captured(&self, publication: &mut Publication, phase: SetupPhase) -> Option<String> {
         if !publication.is_managed(self.settings) {
             return None;

@@ -1,8 +1,8 @@
 //! Reads the existing rows in one transaction, and can continue after an interruption.
 //!
-//! A table is read in its physical order, so the `ctid` of the last row that was sent says what remains, with or without a key.
-//! A row changes its `ctid` only when it is updated, and then the stream, which starts where the first attempt did, has the update.
-//! That event may lack a TOAST value, so a continued scan also returns the rows that were written since the first attempt.
+//! A table is read in physical order, so a snapshot can resume after the `ctid` of the last row sent, even without a primary key. A row's
+//! `ctid` changes only on update, and streaming delivers that update because it starts at the first attempt's LSN. The update event may
+//! omit an unchanged TOAST value, so a resumed scan also returns the rows written since the first attempt.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ use crate::source::Source;
 use crate::table::{Columns, Table};
 use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row, literal};
 
-/// The query of one table.
+/// One table that the snapshot reads, with the layout of its query's result rows.
 struct Scan {
     index: usize,
     table: Table,
@@ -33,7 +33,7 @@ struct Scan {
     has_addresses: bool,
 }
 
-/// A row is converted when the next one arrives, because its event says whether it is the last.
+/// A snapshot row that is held back until the next row arrives, because its change event must say whether it is the last row.
 struct HeldRow {
     scan: Arc<Scan>,
     body: Bytes,
@@ -67,7 +67,8 @@ impl Snapshot {
         stored: Option<SnapshotCursor>,
     ) -> Result<Self> {
         let mut catalog = Catalog::new(connection);
-        // The settings keep scans in physical order. `txid_current` would make other connectors' new slots wait for this snapshot.
+        // Disable synchronized and parallel scans, so that rows arrive in physical order. Avoid `txid_current`, which would make other
+        // connectors' new slots wait for this snapshot.
         let sql = "SET LOCAL synchronize_seqscans = off; SET LOCAL max_parallel_workers_per_gather = 0;
             SELECT txid_snapshot_xmin(txid_current_snapshot()), txid_snapshot_xmax(txid_current_snapshot()) - 1";
         let ids = catalog.connection.query_one(sql).await?;
@@ -182,7 +183,8 @@ impl Snapshot {
         check_unchanged(&mut self.catalog.connection, &entry.id).await?;
         let (definition, filter) = published_part(&mut self.catalog, &self.settings, &entry.id).await?;
         let table = Table::new(definition, Columns::Needed, &self.settings, &self.context)?;
-        // With a row filter the server may use an index, and then returns rows in another order.
+        // Do not track progress by `ctid` if there is a row filter: the server may then use an index, and return rows out of physical
+        // order.
         let has_addresses =
             entry.has_row_addresses && filter == "true" && own_query.is_none() && !table.columns.is_empty();
         let (columns, name) = (table.quoted_columns(0..table.columns.len()), entry.id.quoted());
@@ -277,7 +279,8 @@ impl Snapshot {
     }
 }
 
-/// Unlike LOCK, a query needs a privilege on only one column. Its lock also lasts until the transaction ends.
+/// Locks a table against DDL until the transaction ends. It uses an empty SELECT, which, unlike LOCK, needs a privilege on only one
+/// column.
 async fn lock(connection: &mut Connection, id: &TableId) -> Result<()> {
     let Err(error) = connection
         .query(&format!("SAVEPOINT locking; SELECT FROM {} LIMIT 0; RELEASE locking", id.quoted()))

@@ -1,4 +1,4 @@
-//! PostgreSQL's block `source` of a change event.
+//! The PostgreSQL-specific `source` metadata block of a Debezium change event.
 
 use std::sync::{Arc, LazyLock};
 

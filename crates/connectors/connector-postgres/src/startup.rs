@@ -10,11 +10,13 @@ use crate::wire::{Connection, Lsn, identifier};
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Start {
-    /// Creates the slot, after dropping a lost one, and takes the snapshot that belongs to it if one is wanted.
+    /// Creates the replication slot, first dropping an invalidated one. With `with_snapshot`, also takes a snapshot that is consistent
+    /// with the new slot.
     NewSlot {
         with_snapshot: bool,
     },
-    /// The slot is older than this snapshot. The stream repeats the changes since `lsn`, because a snapshot cannot show deletes.
+    /// Takes a snapshot with an existing replication slot. Streaming then replays the changes since `lsn`, because a snapshot cannot show
+    /// deleted rows.
     Snapshot {
         lsn: Lsn,
         cursor: Option<SnapshotCursor>,
@@ -24,7 +26,8 @@ pub enum Start {
     Finished,
 }
 
-/// `divergence` says why the offset does not belong to the server's log.
+/// Decides how the task starts, from the stored offset and the replication slot. `divergence` is the reason, if any, why the offset does
+/// not belong to this server's WAL.
 pub fn decide(
     settings: &Settings,
     offset: Option<Offset>,
@@ -83,7 +86,7 @@ pub fn decide(
     }
 }
 
-/// Why the slot cannot continue at `end`.
+/// Explains why the replication slot cannot resume streaming at the LSN `end`; `None` if it can.
 fn gap(name: &str, slot: Option<&Slot>, end: Lsn, end_of_log: Lsn) -> Option<String> {
     Some(match slot {
         None => format!("The replication slot {name} does not exist"),
@@ -105,7 +108,7 @@ fn check_usable(settings: &Settings, slot: &Slot) -> Result<()> {
             "The replication slot {name} is for the plugin \"{plugin}\" and the database \"{database}\". Choose another slot.name."
         )));
     }
-    // The server may not have noticed yet that this connector's previous task is gone.
+    // An active slot is a retriable error, because the server may not have noticed yet that this connector's previous task is gone.
     if slot.is_active {
         return Err(ConnectError::retriable(format!(
             "The replication slot {name} is in use. Each connector needs its own slot.name."

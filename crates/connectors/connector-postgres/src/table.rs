@@ -12,10 +12,10 @@ use crate::source::SOURCE;
 use crate::types::{Kind, default_value, length_and_scale};
 use crate::wire::{Cell, identifier};
 
-/// Indexes of columns, with their text.
+/// Some of a row's values, as pairs of column index and text; `None` is NULL.
 pub type ColumnValues = Vec<(usize, Option<String>)>;
 
-/// Built once for each definition of a table, because converters cache by the identity of a schema.
+/// A captured table with its Connect schemas. It is built once per table definition, because converters cache by schema identity.
 pub struct Table {
     pub id: TableId,
     pub topic: Arc<str>,
@@ -44,11 +44,11 @@ struct Field {
     placeholder: Option<Value>,
 }
 
-/// Which columns a row has.
+/// Whether a row read from PostgreSQL has all of its table's columns or only those that the connector needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Columns {
     All,
-    /// Only the needed columns, because a query may lack the privilege to read excluded ones.
+    /// Rows have only the columns that change events need, because the database user may lack the privilege to select excluded columns.
     Needed,
 }
 
@@ -102,7 +102,8 @@ impl Table {
         self.key.iter().flat_map(|key| &key.fields).map(|field| field.column)
     }
 
-    /// The columns of the value that are unchanged TOAST values in this row, each with whether it has a placeholder.
+    /// The indexes of the record value's columns that this row omits as unchanged TOAST values, each with whether its type has an
+    /// unavailable-value placeholder.
     pub fn unchanged_columns(&self, row: &[Cell<'_>]) -> impl Iterator<Item = (usize, bool)> {
         let fields = self.value.fields.iter().filter(|field| row[field.column] == Cell::Unchanged);
         fields.map(|field| (field.column, field.placeholder.is_some()))
@@ -122,7 +123,7 @@ impl Table {
         for (field, declared) in projection.fields.iter().zip(projection.schema.fields()) {
             let value = match (row[field.column], &field.placeholder) {
                 (Cell::Unchanged, Some(placeholder)) => {
-                    // The placeholder is not truncated or hashed, because consumers must recognize it.
+                    // Do not truncate or hash the placeholder for an unchanged TOAST value, because consumers must recognize it.
                     values.push(placeholder.clone());
                     continue;
                 }

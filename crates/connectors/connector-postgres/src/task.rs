@@ -42,13 +42,13 @@ pub struct Task {
     phase: Phase,
     gauges: Timer,
     coverage: Monitor,
-    /// Returned by the next poll, after the worker has stored the offset that records its cause.
+    /// A deferred error. The next poll returns it, after the worker has stored the source offset that records its cause.
     failure: Option<ConnectError>,
     timeline: Timeline,
-    /// A standby can change its timeline while it streams, so a second replication connection follows it.
+    /// A second replication connection that tracks the timeline if the server is a standby, whose timeline can change during streaming.
     standby: Option<Connection>,
     next_poll: Option<Instant>,
-    /// The worker also stops a task after an outage, and then the slot must stay.
+    /// Whether the task has failed. The worker also stops a task after an outage, and the replication slot must then not be dropped.
     has_failed: bool,
 }
 
@@ -213,7 +213,7 @@ impl Task {
         }
         let Session { settings, catalog, .. } = &mut self.session;
         if settings.config.drops_slot_on_stop && settings.streams() && !self.has_failed {
-            // The slot is in use until the server has ended the other connection's process.
+            // Retry dropping the slot, which stays in use until the server has ended the replication connection's process.
             while catalog.drop_slot(&settings.config.slot).await.is_err_and(|error| error.is_retriable()) {
                 sleep(POLL_WAIT).await;
             }
@@ -307,7 +307,7 @@ impl SourceTask for Task {
     }
 
     async fn stop(&mut self) {
-        // A server that does not respond notices the closed socket later.
+        // Give up on a clean close after a timeout; an unresponsive server notices the closed socket later.
         let _ = timeout(STOP_TIMEOUT, self.close()).await;
     }
 }

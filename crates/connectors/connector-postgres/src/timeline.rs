@@ -30,7 +30,7 @@ impl Timeline {
                 Ok(file) => parse_history(file.text(1))
                     .ok_or_else(|| ConnectError::fatal("PostgreSQL sent a malformed timeline history."))?,
                 Err(error) if error.is_retriable() => return Err(error),
-                // The file can be missing after a restore. No earlier timeline then counts as an ancestor.
+                // The timeline history file can be missing after a restore. Treat the timeline as having no ancestors.
                 Err(_) => Vec::new(),
             };
         }
@@ -72,7 +72,7 @@ impl Timeline {
     }
 }
 
-/// Each line has a timeline, its end and a reason.
+/// Parses a timeline history file, in which each line has a timeline id, its end LSN and a reason.
 fn parse_history(file: &str) -> Option<Vec<(i64, Lsn)>> {
     let lines = file.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let entry = |line: &str| {

@@ -72,7 +72,8 @@ impl SourceTables for PostgresConnector {
     ) -> Result<()> {
         let settings = Arc::new(Settings::parse(&scan_properties(properties, tables), context)?);
         let mut catalog = Catalog::new(settings.connect(false).await?);
-        // Rows that a policy hides would count as extra, and a repair would delete them.
+        // Make queries fail if row-level security would filter them: hidden rows would count as extra records in the topic, and a repair
+        // would delete those.
         catalog.connection.query("SET row_security = off").await?;
         begin_snapshot(&mut catalog.connection).await?;
         require_same_server(task_position.text(SERVER), &server_identity(&mut catalog).await?)?;

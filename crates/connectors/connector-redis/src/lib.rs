@@ -6,7 +6,7 @@
 //! - Records are durable after Redis, and `redis.wait.replicas` replicas, have acknowledged every command.
 //! - Only a key of the wrong type makes the server's error a bad record. A server that is loading, full or read-only is an outage.
 //!
-//! What it does not know: Redis Cluster, Sentinel, and whether Redis syncs its writes, about which it only warns.
+//! Out of scope for this crate: Redis Cluster, Sentinel, and the durability of Redis's writes, about which it only warns.
 
 mod commands;
 mod settings;
@@ -25,7 +25,7 @@ use task::Task;
 /// The longest that a validation waits for the server.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Redis's `RedisSinkConnector`.
+/// A sink connector that writes records to Redis, compatible with Redis's `RedisSinkConnector`.
 pub struct RedisSink;
 
 #[async_trait]

@@ -1,4 +1,4 @@
-//! The connection, and what the server's responses mean.
+//! The Redis sink task: manages the connection and classifies the server's errors.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use redis::{AsyncConnectionConfig, Client, Pipeline, RedisError, Value, cmd};
 use crate::commands::Kind;
 use crate::settings::Settings;
 
-/// The server is starting, busy, full, unable to persist, or no longer the primary.
+/// The retriable Redis error codes: the server is starting, busy, full, unable to persist, or no longer the primary.
 const TRANSIENT_CODES: [&str; 9] =
     ["LOADING", "BUSY", "OOM", "MISCONF", "READONLY", "MASTERDOWN", "NOREPLICAS", "TRYAGAIN", "UNBLOCKED"];
 /// The pause between two `WAIT` commands for the same writes.
@@ -20,7 +20,7 @@ pub struct Task {
     settings: Settings,
     context: Context,
     connection: MultiplexedConnection,
-    /// Too few replicas have acknowledged the last writes.
+    /// Whether the task is still waiting for enough Redis replicas to acknowledge its last writes.
     awaits_replicas: bool,
 }
 
@@ -31,7 +31,8 @@ impl Task {
             AsyncConnectionConfig::new().set_connection_timeout(timeout).set_response_timeout(timeout);
         let connection = client(&settings)?.get_multiplexed_async_connection_with_config(&config).await;
         let mut connection = connection.map_err(classify)?;
-        // A server that requires a password accepts the connection without one. A user need not be allowed to ping.
+        // Send PING to check authentication, because a server that requires a password still accepts the connection. Tolerate NOPERM: the
+        // user may lack permission to ping.
         match cmd("PING").exec_async(&mut connection).await {
             Err(error) if error.code() != Some("NOPERM") => Err(classify(error)),
             _ => Ok(Self { settings, context, connection, awaits_replicas: false }),
@@ -68,7 +69,7 @@ impl Task {
         if !is_transactional {
             return Ok(responses);
         }
-        // An error while the commands were queued is the cause of EXECABORT.
+        // Report the first error from queuing the MULTI commands, because it is the cause of EXECABORT.
         if let Some(Value::ServerError(error)) =
             responses.iter().find(|it| matches!(it, Value::ServerError(_)))
         {
@@ -80,7 +81,8 @@ impl Task {
         }
     }
 
-    /// `WAIT` covers all earlier writes of the connection, so it can be repeated without them.
+    /// Waits for Redis replicas to acknowledge the writes. `WAIT` covers all earlier writes of the connection, so a retry need not resend
+    /// them.
     async fn wait_for_replicas(&mut self) -> Result<Durable> {
         let Settings { replicas, replica_timeout_ms, .. } = self.settings;
         if self.awaits_replicas {
@@ -104,7 +106,7 @@ impl SinkTask for Task {
             put.back_off(REPLICA_BACKOFF).await;
             return Ok(put.defer());
         }
-        // Each command, and the index of its record.
+        // Collect the Redis commands, and for each the index of the record that it came from.
         let (mut commands, mut indexes) = (Vec::new(), Vec::new());
         for (index, SinkRecord { record, .. }) in records.iter().enumerate() {
             if self.settings.mapping.kind == Kind::Stream && record.is_tombstone() {

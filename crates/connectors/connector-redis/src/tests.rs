@@ -84,7 +84,7 @@ fn refusals_name_the_cause_and_no_password() {
     }
 }
 
-/// Hashes with the keys `NAME:ID`.
+/// A test fixture for records that are stored as Redis hashes under the keys `NAME:ID`.
 struct Hashes {
     name: &'static str,
     uri: String,

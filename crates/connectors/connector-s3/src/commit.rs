@@ -13,10 +13,10 @@ use crate::format::Format;
 use crate::key;
 
 pub(crate) const VERSION: u32 = 1;
-/// Query engines skip names that begin with an underscore.
+/// The directory of the sink's commit objects. Its name starts with an underscore, so that query engines skip it.
 const DIRECTORY: &str = "_commits";
 const NINES: u64 = 9_999_999_999_999_999_999;
-/// Most listings need only the newest few commits.
+/// The number of keys in the first page of a commit listing. It is small, because most listings need only the newest commits.
 const FIRST_PAGE_KEYS: usize = 10;
 const PAGE_KEYS: usize = 1000;
 
@@ -32,7 +32,7 @@ pub(crate) struct Commit {
     /// The records' schemas, in `JsonConverter`'s format.
     pub schemas: Vec<Box<RawValue>>,
     pub file_sets: Vec<FileSet>,
-    /// The order of the records, as runs: an index of `file_sets` and a count.
+    /// The records' original order, run-length encoded as pairs of an index into `file_sets` and a record count.
     pub order: Vec<(usize, usize)>,
     /// For each record, the difference from the previous record's timestamp. A missing timestamp is -1.
     pub timestamp_deltas: Vec<i64>,
@@ -44,13 +44,13 @@ pub(crate) type FileSet = [Option<File>; 3];
 #[derive(Serialize, Deserialize)]
 pub(crate) struct File {
     pub format: Format,
-    /// An index of [`Commit::schemas`].
+    /// The schema of this file's records, as an index into [`Commit::schemas`].
     pub schema: Option<usize>,
     pub upload: Upload,
 }
 
 impl Commit {
-    /// The timestamps of its records, in order; -1 for a record without one.
+    /// The timestamps of the records that this commit covers, in order; -1 for a record without a timestamp.
     pub fn timestamps(&self) -> impl Iterator<Item = i64> {
         self.timestamp_deltas.iter().scan(0_i64, |timestamp, delta| {
             *timestamp = timestamp.wrapping_add(*delta);

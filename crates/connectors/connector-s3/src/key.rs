@@ -7,7 +7,7 @@ use object_store::path::Path;
 
 /// S3's limit on the length of an object key.
 const MAX_KEY_BYTES: usize = 1024;
-/// The limit of stores that map keys to files, such as MinIO.
+/// The maximum bytes between two slashes of an object key. Object stores that map keys to file names, such as MinIO, have this limit.
 const MAX_SEGMENT_BYTES: usize = 255;
 
 /// Text as one segment of a key. It escapes the characters that Hive escapes, so query engines restore the text.

@@ -17,7 +17,7 @@ const ASSERTION_LIFETIME_S: u64 = 180;
 type Form = Vec<(&'static str, String)>;
 
 pub(crate) enum Grant {
-    /// A password or client credentials.
+    /// An OAuth password or client credentials grant, which sends the same form fields in every token request.
     Fixed(Form),
     Jwt {
         client: String,

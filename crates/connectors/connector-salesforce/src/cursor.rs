@@ -24,13 +24,14 @@ pub(crate) fn parse_time(text: &str) -> Option<i64> {
     [&RESPONSE_TIME, &MILLISECONDS, &SECONDS].into_iter().find_map(|format| format.parse(text))
 }
 
-/// The start of a day such as `2024-01-31`. The format is lenient, so a day that does not exist is found by printing it again.
+/// Parses a date such as `2024-01-31` to midnight UTC in epoch milliseconds. The parser is lenient, so nonexistent dates are rejected by
+/// formatting the result and comparing it with the input.
 pub(crate) fn parse_date(text: &str) -> Option<i64> {
     let time = format!("{text}T00:00:00Z");
     SECONDS.parse(&time).filter(|ms| SECONDS.format(*ms) == time)
 }
 
-/// A time for a query, a URL or an offset.
+/// Formats a timestamp for use in a SOQL query, a URL or a source offset. Milliseconds are omitted if they are zero.
 pub(crate) fn time_text(ms: i64) -> String {
     if ms % 1000 == 0 { SECONDS.format(ms) } else { MILLISECONDS.format(ms) }
 }
@@ -60,14 +61,15 @@ impl Cursor {
     }
 }
 
-/// The source offset. A cursor is missing until its first round.
+/// The source offset: the read positions in the object's changed records and in its deletions. Each is `None` until it has first been
+/// polled.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Position {
     pub records: Option<Cursor>,
     pub deletes: Option<Cursor>,
 }
 
-/// The names of each cursor's time and id in an offset.
+/// The source offset's field names for the timestamp and record id of the two read positions: modified records and deleted records.
 const NAMES: [[&str; 2]; 2] = [["modified_at", "modified_id"], ["deleted_at", "deleted_id"]];
 
 impl Position {
@@ -76,7 +78,7 @@ impl Position {
             || ConnectError::config("An offset must be like {\"modified_at\":\"2024-01-31T10:00:00Z\"}");
         let [records, deletes] = NAMES.map(|[time, id]| -> Result<_> {
             let Some(time) = fields.get(time) else { return Ok(None) };
-            // The id becomes part of a query.
+            // Accept only an alphanumeric record id, because it is inserted into a SOQL query.
             let id = Some(fields.text(id).unwrap_or_default())
                 .filter(|id| id.bytes().all(|byte| byte.is_ascii_alphanumeric()));
             let (time_ms, id) = time.as_str().and_then(parse_time).zip(id).ok_or_else(invalid)?;

@@ -1,7 +1,7 @@
 //! A source connector for the REST API of Salesforce.
 //!
-//! In each round `task` describes the object, reads the delete log, and then queries the records in the order of `SystemModstamp`
-//! and `Id`. `session` sends the requests, with a token from `authentication`.
+//! In each polling round, the `task` module fetches the Salesforce object's description, reads its deleted records, and then queries its
+//! records in the order of `SystemModstamp` and `Id`. The `session` module sends the requests, with a token from `authentication`.
 //!
 //! Invariants
 //! - A round ends before the delete log's `latestDateCovered`, the start of the oldest open transaction. `SystemModstamp` is set
@@ -10,7 +10,7 @@
 //! - A round's deletes precede its records, so a record that was deleted and restored ends up present.
 //! - Only Salesforce's clock is used for cursors.
 //!
-//! What it does not know: the Bulk, Streaming and Pub/Sub APIs. It has been tested only against mocks.
+//! This crate does not use Salesforce's Bulk, Streaming or Pub/Sub APIs. It has been tested only against mocks.
 
 mod authentication;
 mod cursor;

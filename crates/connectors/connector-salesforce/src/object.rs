@@ -8,9 +8,10 @@ use crate::cursor::{Cursor, DAY_MS, parse_date, parse_time, time_text};
 use crate::session::{Session, parse};
 use crate::settings::{FIELDS, Settings};
 
-/// Selected even if `salesforce.fields` does not list them, as is the time field.
+/// The fields that are always queried, along with the modification time field, even if `salesforce.fields` does not list them.
 const ALWAYS: [&str; 2] = ["Id", "IsDeleted"];
-/// The parts of addresses and locations are fields of their own, and a query returns only a link to a blob.
+/// The Salesforce field types that are skipped: the components of addresses and locations are separate fields, and a query returns only a
+/// link for a blob.
 const OMITTED_TYPES: [&str; 3] = ["address", "location", "base64"];
 
 /// The response of sObject Describe.
@@ -31,7 +32,7 @@ struct Field {
 
 pub(crate) struct Object {
     name: String,
-    /// Whether it has a delete log.
+    /// Whether the Salesforce object supports Get Deleted, which lists its deleted records.
     pub is_replicable: bool,
     /// The field with the time of a record's last change.
     pub time_field: &'static str,
@@ -46,7 +47,7 @@ impl Object {
         let Description { name, replicateable, updateable, mut fields } = description
             .map_err(|error| error.context(format_args!("Cannot describe {}", settings.object)))?;
         fields.retain(|field| !OMITTED_TYPES.contains(&&*field.field_type));
-        // Field history has no `SystemModstamp`, and its records never change.
+        // Order field history objects by `CreatedDate`: they have no `SystemModstamp`, and their records never change.
         let is_history = updateable == Some(false)
             && fields.iter().all(|field| !["SystemModstamp", "LastModifiedDate"].contains(&&*field.name));
         let time_field = if is_history { "CreatedDate" } else { "SystemModstamp" };
@@ -126,7 +127,7 @@ impl Field {
             "date" => Value::Date((parse_date(json.as_str()?)? / DAY_MS).try_into().ok()?),
             "datetime" => Value::Timestamp(parse_time(json.as_str()?)?),
             "time" => Value::Time(parse_time(&format!("1970-01-01T{}", json.as_str()?))?.try_into().ok()?),
-            // A field of `anyType` can have any JSON.
+            // Convert a non-string value to its JSON text, because a field of `anyType` can hold any JSON value.
             _ => json.as_str().map_or_else(|| json.to_string().into(), Value::from),
         })
     }

@@ -15,19 +15,19 @@ use crate::settings::{DEFAULT_VERSION, FIELDS, INSTANCE, SalesforceConfig};
 
 /// Salesforce limits the URI and the headers together to 16,384 bytes.
 const MAX_URL_BYTES: usize = 15_000;
-/// Enough for the 600,000 entries that the delete log returns at most.
+/// The size limit of a Salesforce response, which fits the maximum of 600,000 entries from the deleted records log.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
-/// Salesforce ends a query after two minutes.
+/// The HTTP request timeout. It is longer than the two minutes after which Salesforce itself cancels a query.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(150);
 const MAX_RETRIES: u32 = 2;
 const FIRST_BACKOFF: Duration = Duration::from_millis(200);
-/// Errors with a 4xx status after which a new round can succeed.
+/// Salesforce error codes that are retriable despite their 4xx status, because the next polling round can succeed.
 const RETRIABLE_CODES: [&str; 4] =
     ["REQUEST_LIMIT_EXCEEDED", "INVALID_QUERY_LOCATOR", "QUERY_TIMEOUT", "INVALID_FIELD"];
 
 struct Access {
     token: String,
-    /// The organization's server.
+    /// The instance URL of the Salesforce organization.
     instance: Url,
 }
 
@@ -58,7 +58,7 @@ impl Session {
             proxy: proxy(config).map_err(|error| config.proxy.invalid(error))?,
             tls: Tls::load(&config.tls, context)?,
         };
-        // `latest`, the default of the Java connector, is the version that this one was written for.
+        // Map `latest`, the Java connector's default, to the API version that this connector was written for.
         let version = config.version.parse().unwrap_or(DEFAULT_VERSION);
         Ok(Self {
             client: Client::new(&options).map_err(|error| config.proxy.invalid(error))?,

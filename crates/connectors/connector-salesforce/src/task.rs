@@ -1,4 +1,4 @@
-//! A round, in steps of at most one batch.
+//! The Salesforce source task. It runs each polling round in steps of at most one batch.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
@@ -18,14 +18,17 @@ use crate::settings::{MAX_USAGE, MAX_WAIT, Settings};
 
 const MAX_POLL_WAIT: Duration = Duration::from_millis(500);
 const MAX_DELETES_IN_BATCH: usize = 2000;
-/// The longest Apex transaction. It replaces `latestDateCovered` for an object without a delete log.
+/// How far polling lags the current time for an object without a delete log, which has no `latestDateCovered`. It is the maximum duration
+/// of an Apex transaction.
 const DEFAULT_WAIT_MS: i64 = 10 * MINUTE_MS;
-/// The first round looks this far back for open transactions. Salesforce keeps the delete log for at least two hours.
+/// How far back the first poll looks for open transactions, using Salesforce's log of deleted records. Salesforce keeps that log for at
+/// least two hours.
 const FIRST_SPAN_MS: i64 = 60 * MINUTE_MS;
 const WARNING_LAG_MS: i64 = 60 * MINUTE_MS;
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(300);
-/// 2000-01-01. The first query has no lower bound, so this is the assumed start when its time range is halved.
+/// 2000-01-01, used as the start of the first query's time range when that range must be split in half, because the query itself has no
+/// lower bound.
 const EARLIEST_MS: i64 = 946_684_800_000;
 /// The precision of `SystemModstamp`.
 const SECOND_MS: i64 = 1000;
@@ -55,11 +58,11 @@ struct Page {
     records: Vec<Json>,
 }
 
-/// The changes before `end_ms` that are still to be written.
+/// The progress of one polling round: the changes of a Salesforce object before `end_ms` that are still to be written to Kafka.
 struct Round {
     object: Object,
     end_ms: i64,
-    /// The remaining deletes, in order; `None` when all are written.
+    /// The deleted Salesforce records that this polling round has yet to emit, in order; `None` once all are emitted.
     deletes: Option<std::vec::IntoIter<Cursor>>,
     /// The end of the current query's range; at most `end_ms`.
     query_end_ms: i64,
@@ -74,15 +77,16 @@ pub(crate) struct Task {
     context: Context,
     round: Option<Round>,
     next_round: Instant,
-    /// The pauses after failed rounds.
+    /// The retry backoff after failed attempts to poll Salesforce.
     retry_delays: Delays,
-    /// The longest range of a query, after one has timed out.
+    /// The maximum time range of one Salesforce query, in milliseconds. Set after a query has timed out.
     max_range_ms: Option<i64>,
 }
 
 #[async_trait]
 impl SourceTask for Task {
-    /// The task retries by itself, because a restart would request a new token, and Salesforce limits those requests.
+    /// Handles retriable errors inside the task, because a task restart would request a new access token, and Salesforce rate-limits
+    /// token requests.
     async fn poll(&mut self) -> Result<SourceBatch> {
         match self.step().await {
             Err(error) if error.is_retriable() => {
@@ -115,7 +119,7 @@ impl Task {
         self.context.set_retrying(None);
     }
 
-    /// A retriable error ends the round and leaves the position unchanged.
+    /// Runs the next step of a polling round, and returns its batch. A retriable error ends the round and leaves the position unchanged.
     async fn step(&mut self) -> Result<SourceBatch> {
         let mut batch = SourceBatch::default();
         let Some(mut round) = self.round.take() else {
@@ -181,10 +185,12 @@ impl Task {
         }))
     }
 
-    /// The end of the round, and the new deletes before it.
+    /// Reads Salesforce's log of deleted records from the stored position. Returns the end time of this polling round and the deletes
+    /// before that time.
     async fn read_delete_log(&mut self, now_ms: i64) -> Result<(i64, Vec<Cursor>)> {
         let cursor = self.position.deletes.clone();
-        // Round down to minutes, because the delete log API ignores seconds. The first round needs only `latestDateCovered`.
+        // Round the time range down to whole minutes, because Salesforce's deleted-records API ignores seconds. The first request is
+        // needed only for its `latestDateCovered`.
         let minute = |ms: i64| ms - ms.rem_euclid(MINUTE_MS);
         let (start_ms, mut end_ms) =
             (minute(cursor.as_ref().map_or(now_ms - FIRST_SPAN_MS, |it| it.time_ms)), minute(now_ms));
@@ -245,7 +251,7 @@ impl Task {
         }
     }
 
-    /// A timeout halves the range of the next query, and a result of one page doubles it.
+    /// Fetches the next page of query results. A timeout halves the next query's time range, and a single-page result doubles it.
     async fn read_page(&mut self, round: &mut Round) -> Result<Page> {
         let cursor = self.position.records.as_ref();
         let start_ms = cursor.map_or(EARLIEST_MS, |cursor| cursor.time_ms);
@@ -272,13 +278,14 @@ impl Task {
         Ok(page)
     }
 
-    /// Returns whether another page or query follows.
+    /// Converts the next page of query results to records. Returns whether another page or query follows.
     async fn write_page(&mut self, round: &mut Round, records: &mut Vec<Record>) -> Result<bool> {
         let page = self.read_page(round).await?;
         for row in &page.records {
             let text = |name: &str| row[name].as_str().unwrap_or_default();
             let cursor = Cursor { time_ms: time(text(round.object.time_field))?, id: text("Id").to_owned() };
-            // A row that has changed since the query began must not move the cursor. A later round reads it.
+            // Skip a row modified at or after the query's end time, so that it does not advance the read position. A later query reads
+            // it.
             if cursor.time_ms >= round.query_end_ms {
                 continue;
             }
@@ -308,7 +315,7 @@ impl Task {
     }
 }
 
-/// `latestDateCovered` can go back, but a cursor must not.
+/// Moves the cursor forward to `end_ms`. It never moves backward, although Salesforce's `latestDateCovered` can.
 fn advance(cursor: &mut Option<Cursor>, end_ms: i64) {
     *cursor = cursor.take().max(Some(Cursor::before(end_ms)));
 }

@@ -1,4 +1,5 @@
-//! Against a mock with a clock that the test moves. `conformance/services/connectors` has the OAuth flows and kills.
+//! Tests the Salesforce connector against a mock server with a test-controlled clock. OAuth flows and process kills are tested in
+//! `conformance/services/connectors`.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -21,16 +22,17 @@ struct Org {
     now_ms: i64,
     open_transaction_ms: Option<i64>,
     has_no_delete_log: bool,
-    /// The object has `CreatedDate` in place of `SystemModstamp`.
+    /// Whether the mock Salesforce object is a history object, which has `CreatedDate` instead of `SystemModstamp`.
     is_history: bool,
     /// The time of each record's last change, and whether it is in the recycle bin.
     rows: BTreeMap<String, (i64, bool)>,
     delete_log: Vec<(String, i64)>,
-    /// The rest of the open query. Its pages have the rows' current values.
+    /// The ids of the rows that the mock's current paginated query has not returned yet. Each page has the rows' values at the time it is
+    /// requested.
     locator: Vec<String>,
     used_requests: i64,
     tokens: usize,
-    /// A query with more rows times out.
+    /// The mock Salesforce server times out any query that matches more rows than this.
     max_rows: Option<usize>,
     errors: Vec<(u16, &'static str)>,
     targets: Vec<String>,
@@ -129,7 +131,7 @@ impl Org {
         )
     }
 
-    /// Changes records in the same second, and lets time pass.
+    /// Updates or deletes mock Salesforce records with the same timestamp, then advances the clock by 11 minutes.
     fn change(&mut self, numbers: Range<u64>, is_deleted: bool) {
         for number in numbers {
             self.rows.insert(id(number), (self.now_ms, is_deleted));
@@ -187,7 +189,7 @@ impl Fixture {
             .expect("the call succeeds")
     }
 
-    /// The records of some polls, which are committed. A delete is a negative number.
+    /// Polls the task `polls` times and stores its offsets. Returns the id of each record, negated for a tombstone.
     async fn poll(&mut self, task: &mut Box<dyn SourceTask>, polls: usize) -> Vec<i64> {
         let mut numbers = Vec::new();
         for _ in 0..polls {
@@ -203,7 +205,7 @@ impl Fixture {
         numbers
     }
 
-    /// All that a new task reads.
+    /// Starts a new task and returns the ids of all records from its first 24 polls.
     async fn read(&mut self) -> Vec<i64> {
         self.poll(&mut self.start().await, 24).await
     }
@@ -248,7 +250,7 @@ async fn deletes_are_tombstones_and_a_restored_record_ends_up_present() {
         assert_eq!(fixture.read().await, [1, 2, 3, 4]);
         fixture.server.state().change(1..3, true);
         fixture.server.state().change(3..5, true);
-        // The last one is also removed from the recycle bin.
+        // Also purge the last deleted record from the recycle bin.
         fixture.server.state().rows.remove(&id(4));
         fixture.append(3..4).await;
         let expected: &[i64] = if has_no_delete_log { &[-1, -2, 3] } else { &[-1, -2, -3, -4, 3] };

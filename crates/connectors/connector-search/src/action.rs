@@ -11,7 +11,7 @@ use crate::document::{self, write_document};
 use crate::indexes::Epoch;
 use crate::settings::{DataStream, Settings, is_index_name};
 
-/// A longer id makes the server refuse the whole request.
+/// The maximum size of a document id. A longer one makes the server reject the whole bulk request.
 const MAX_ID_BYTES: usize = 512;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,7 +30,8 @@ pub(crate) struct Target {
     pub epoch: Epoch,
 }
 
-/// The index epoch and Kafka partition of a document version that is derived from an offset.
+/// For a document version derived from a Kafka offset: the epoch that forms the version's high bits, and the partition that the offset
+/// belongs to.
 pub(crate) struct Version {
     pub epoch: Epoch,
     pub partition: Partition,
@@ -43,7 +44,7 @@ pub(crate) struct Action {
     pub index: Arc<str>,
     pub id: Option<String>,
     pub version: Option<Version>,
-    /// The action's line and the document's.
+    /// This action's lines in the bulk request body: the action line and the document line.
     pub lines: Vec<u8>,
 }
 
@@ -81,7 +82,7 @@ pub(crate) fn is_skipped(settings: &Settings, record: &Record) -> bool {
 }
 
 impl Action {
-    /// The error is that of a bad record.
+    /// Converts a sink record to a bulk API action. An error means that the record is invalid.
     pub(crate) fn new(
         settings: &Settings,
         target: &Target,
@@ -126,7 +127,8 @@ fn id(settings: &Settings, source: &SinkRecord) -> Result<Option<String>> {
     let SinkRecord { record, partition, offset } = source;
     let id = match (settings.id_source(&record.topic), &record.key.value) {
         (IdSource::Server, _) => return Ok(None),
-        // Use the consumed topic in the id, because a transform may route several topics to one index.
+        // Build the document id from the original topic name, before transforms, so that ids stay unique if several topics are routed to
+        // one index.
         (IdSource::Position, _) => format!("{}+{}+{offset}", partition.topic, partition.index),
         (IdSource::Key, key) if key.as_str().is_some() || key.as_i64().is_some() => key.to_string(),
         (IdSource::Key, key) => {
@@ -169,7 +171,8 @@ fn write_source(out: &mut Vec<u8>, settings: &Settings, record: &Record) -> Resu
     Ok(())
 }
 
-/// A data stream requires `@timestamp`: a configured field, or else the document's own, or else the record's timestamp.
+/// Writes a document with the `@timestamp` that a data stream requires: a configured field, or else the document's own `@timestamp`, or
+/// else the record's timestamp.
 fn write_with_timestamp(
     out: &mut Vec<u8>,
     document: &str,

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::config::{SearchConfig, URL};
 
-/// Elasticsearch 6 needs mapping types.
+/// The oldest supported Elasticsearch version. Version 6 would require mapping types.
 const MIN_ELASTICSEARCH_VERSION: u32 = 7;
 
 enum Credentials {
@@ -19,7 +19,7 @@ enum Credentials {
 
 pub(crate) struct Cluster {
     client: Client,
-    /// The first one gets the next request.
+    /// The URLs of the search cluster's nodes. The next request goes to the first one.
     nodes: Vec<Url>,
     credentials: Credentials,
 }
@@ -31,7 +31,7 @@ impl Cluster {
         };
         let nodes = config.urls.iter().map(String::as_str).map(node).collect::<Result<Vec<_>>>();
         let mut nodes = nodes.map_err(|error| error.context(URL))?;
-        // Tasks start at different nodes.
+        // Rotate the node list by the task id, so that tasks start at different nodes.
         let first = (context.task_id() as usize).checked_rem(nodes.len()).unwrap_or_default();
         nodes.rotate_left(first);
         let client = Client::new(&Options {
@@ -51,7 +51,8 @@ impl Cluster {
     /// Checks the credentials and the server's version.
     pub(crate) async fn check(&mut self) -> Result<()> {
         let response = self.send(Method::GET, &[""], None).await?;
-        // Skip the version check: a write-only user gets 403, and serverless collections have no root endpoint.
+        // Skip the server version check on 403 or 404: a write-only user may not read the root endpoint, and serverless collections have
+        // none.
         if matches!(response.status, StatusCode::FORBIDDEN | StatusCode::NOT_FOUND) {
             return Ok(());
         }

@@ -1,4 +1,4 @@
-//! The settings of Confluent's and Aiven's connectors.
+//! The search sink's settings, which follow those of Confluent's and Aiven's connectors.
 
 use std::time::Duration;
 

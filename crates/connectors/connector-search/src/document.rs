@@ -17,7 +17,7 @@ pub(crate) fn write_document(out: &mut Vec<u8>, value: &Value, compacts_maps: bo
     let text = text.filter(|text| matches!(Members::parse(text), Ok(Some(_)))).ok_or_else(|| {
         ConnectError::data(format!("The value ({}) is not a struct or a JSON object", value.type_name()))
     })?;
-    // In valid JSON a line break is only white space. In a bulk request it would begin another action.
+    // Replace line breaks with spaces: in valid JSON they are only white space, but in a bulk request they would start another action.
     out.extend(text.bytes().map(|byte| if matches!(byte, b'\n' | b'\r') { b' ' } else { byte }));
     Ok(())
 }
@@ -29,7 +29,7 @@ fn has_text_keys(entries: &[(Value, Value)]) -> bool {
 pub(crate) fn write(out: &mut Vec<u8>, value: &Value, compacts_maps: bool) -> Result<()> {
     match value {
         Value::Decimal(decimal) => out.extend_from_slice(decimal_text(decimal).as_bytes()),
-        // A number of days would be indexed as milliseconds.
+        // Write a date as `YYYY-MM-DD`, because a number of days would be indexed as epoch milliseconds.
         Value::Date(days) => {
             let (year, month, day) = date_of((*days).into());
             write_string(out, &format!("{year:04}-{month:02}-{day:02}"));

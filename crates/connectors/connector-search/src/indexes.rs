@@ -1,9 +1,9 @@
-//! Creates indexes, and keeps each index's epoch.
+//! Creates search indexes, and maintains each index's epoch, a counter that forms the high bits of its document versions.
 //!
-//! Offsets order the states of a document only while its key stays in one partition of one topic. After the topic is recreated or
-//! gets more partitions, new records can have lower offsets, and the server would refuse them like replays. So the index's
-//! `_meta` has the id and partition count of its topics, and an epoch that rises when they change. The epoch is the high bits of
-//! each version. It also rises if a document has a version that the sink cannot have written.
+//! Kafka offsets work as document versions only while a key stays in one partition of one topic. After the topic is recreated or gets
+//! more partitions, new records can have lower offsets, and the server would reject them as replays. So the index's `_meta` stores each
+//! topic's id and partition count, and an epoch that increases when they change. The epoch forms the high bits of each document version.
+//! It also increases if a document has a version that the sink cannot have written.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,16 +19,17 @@ use crate::document::mapping;
 use crate::settings::Settings;
 
 const META: &str = "headwater";
-/// A transform can route to a new index every day.
+/// The maximum number of cached target indexes. The limit is needed because a transform can route to a new index every day.
 const MAX_CACHED_TARGETS: usize = 10_000;
-/// The low bits of a version, which hold the offset.
+/// The number of low bits of a document version that hold the record's Kafka offset. The higher bits hold the index's epoch.
 const OFFSET_BITS: u32 = 48;
 const MAX_EPOCH: i64 = i64::MAX >> OFFSET_BITS;
 
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Epoch {
     number: i64,
-    /// The index had fields before the sink wrote the topic to it, so versions of this epoch may be another writer's.
+    /// Whether the search index already had mapped fields before the sink first wrote this topic to it. Its document versions may then
+    /// come from another writer and cannot be read as Kafka offsets.
     is_inherited: bool,
 }
 
@@ -66,12 +67,14 @@ pub(crate) struct Indexes {
 
 impl Indexes {
     pub(crate) fn set_topic(&mut self, topic: TopicInfo) {
-        // Drop the cached targets even if the topic is unchanged, because another task may have raised the index epoch.
+        // Drop the topic's cached target indexes even if the topic is unchanged, because another task may have raised an index's document
+        // version epoch.
         self.targets.retain(|(consumed, _), _| **consumed != *topic.name);
         self.topics.insert(topic.name.clone(), topic);
     }
 
-    /// Raises the index epoch after a version conflict between `refused` and `stored` that a replay does not explain.
+    /// Increases the search index's epoch, which is part of its document versions, so that new writes override stored documents. Called
+    /// when a conflict between the `refused` and `stored` versions is not caused by redelivered records.
     pub(crate) async fn supersede(
         &mut self,
         cluster: &mut Cluster,
@@ -90,7 +93,8 @@ impl Indexes {
         let (name, mapping) =
             newest(&mappings).ok_or_else(|| response.unexpected("a mapping", "it has no index"))?;
         let mut epoch = Epoch::of(mapping);
-        // Raise the epoch, unless another task has already raised it.
+        // Increase the version epoch stored in the index mapping, so that new records override the existing documents. Skip this if
+        // another task has already done so.
         if epoch.number <= refused.epoch.number {
             epoch = Epoch::after(refused.epoch.number.max(stored >> OFFSET_BITS)).map_err(failed)?;
             store(cluster, name, mapping, epoch, self.topics.get(&**topic))
@@ -105,7 +109,7 @@ impl Indexes {
         Ok(())
     }
 
-    /// The record's index, which is created if necessary. A data error is that of a bad record.
+    /// Returns the search index for a record, creating the index if necessary. A data error means that the record itself is invalid.
     pub(crate) async fn target(
         &mut self,
         cluster: &mut Cluster,
@@ -115,7 +119,8 @@ impl Indexes {
     ) -> Result<Target> {
         let (consumed, record) = (&source.partition.topic, &source.record);
         let key = (Arc::clone(consumed), Arc::clone(&record.topic));
-        // A tombstone has no schema, so the first document after it must still add the mapping.
+        // Reuse the cached index, unless it has only received tombstones and this record is a document. Tombstones have no schema, so the
+        // index mapping must still be added.
         match self.targets.get(&key) {
             Some((target, has_document)) if *has_document || record.is_tombstone() => {
                 return Ok(target.clone());
@@ -124,7 +129,7 @@ impl Indexes {
         }
         let mut target =
             Target { index: index_name(settings, &record.topic)?.into(), epoch: Epoch::default() };
-        // The server creates a data stream from its template.
+        // Create only ordinary indexes; the server creates a data stream from its index template.
         if settings.data_stream.is_none() {
             let schema =
                 record.value.schema.as_ref().filter(|schema| schema.schema_type() == SchemaType::Struct);
@@ -180,7 +185,7 @@ fn concrete(mappings: &Value) -> impl Iterator<Item = (&String, &Value)> {
     mappings.as_object().into_iter().flatten().map(|(index, body)| (index, &body["mappings"]))
 }
 
-/// The concrete index with the highest epoch.
+/// Among the concrete indexes in a mapping response, the one whose `_meta` has the highest document version epoch.
 fn newest(mappings: &Value) -> Option<(&String, &Value)> {
     concrete(mappings).max_by_key(|(_, mapping)| mapping["_meta"][META]["epoch"].as_i64())
 }
@@ -205,7 +210,8 @@ async fn store(
     cluster.send(Method::PUT, &[index, "_mapping"], Some(&json!({"_meta": meta}))).await
 }
 
-/// Records the topic in `_meta`, and returns the epoch.
+/// Records the topic's id and partition count in the index's `_meta`, and returns the index epoch, which forms the high bits of document
+/// versions.
 async fn epoch(
     cluster: &mut Cluster,
     mappings: &Value,

@@ -1,14 +1,14 @@
 //! A sink connector for Elasticsearch and OpenSearch.
 //!
-//! `action` turns a record into an action of the bulk API, with the JSON of `document`. `indexes` creates indexes, and `task` sends
-//! the actions through `cluster` and judges the result of each.
+//! The `action` module turns a record into a bulk API action, using `document` for its JSON. `indexes` creates indexes, and `task` sends
+//! the actions through the HTTP client in `cluster` and checks each result.
 //!
 //! Invariants
 //! - A record is acknowledged only when its action and all earlier ones have succeeded or were reported. Nothing is buffered between calls.
 //! - The actions of one document are applied in order, also when some are repeated.
 //! - A document's version is its record's offset plus the index's epoch, so a replay cannot overwrite a later state.
 //!
-//! What it does not know: converters, offset commits and the dead-letter queue, which belong to the worker.
+//! Out of scope for this crate: converters, offset commits and the dead-letter queue, which the Connect worker handles.
 
 mod action;
 mod cluster;
@@ -27,7 +27,8 @@ use config::{OnNull, SearchConfig, URL};
 use settings::Settings;
 use task::Task;
 
-/// The sink under the name of a Java connector. Both have the same settings and work with both servers.
+/// The Elasticsearch or OpenSearch sink, registered under a Java connector's class name. Both classes have the same settings and work
+/// with both servers.
 pub struct SearchSink {
     class: &'static str,
     task_class: &'static str,
@@ -35,14 +36,14 @@ pub struct SearchSink {
     on_null: OnNull,
 }
 
-/// Confluent's `ElasticsearchSinkConnector`.
+/// The search sink under the class name of Confluent's `ElasticsearchSinkConnector`.
 pub static ELASTICSEARCH_SINK: SearchSink = SearchSink {
     class: "io.confluent.connect.elasticsearch.ElasticsearchSinkConnector",
     task_class: "io.confluent.connect.elasticsearch.ElasticsearchSinkTask",
     on_null: OnNull::Fail,
 };
 
-/// Aiven's `OpensearchSinkConnector`.
+/// The search sink under the class name of Aiven's `OpensearchSinkConnector`.
 pub static OPENSEARCH_SINK: SearchSink = SearchSink {
     class: "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector",
     task_class: "io.aiven.kafka.connect.opensearch.OpensearchSinkTask",

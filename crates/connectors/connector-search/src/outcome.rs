@@ -38,7 +38,7 @@ pub(crate) enum Outcome {
     Failed(ConnectError),
 }
 
-/// Whether a whole request is refused because of its size or of one action.
+/// Whether the server rejected a whole bulk request because it is too large or contains a malformed action.
 pub(crate) fn is_refused(response: &Response) -> bool {
     match response.status {
         StatusCode::PAYLOAD_TOO_LARGE => true,
@@ -70,16 +70,16 @@ pub(crate) fn outcome(action: &Action, item: &Value) -> Outcome {
     let reasons =
         Vec::from_iter([error, &error["caused_by"]].into_iter().filter_map(|it| it["reason"].as_str()));
     let why = format!("The index {index} responded {status} {kind}: {}", reasons.join(": "));
-    // A read-only, closed or deleted index is an outage, whatever its status is.
+    // Treat a read-only, closed or deleted index as a retriable error, regardless of the HTTP status.
     let is_unavailable =
         matches!(kind, "cluster_block_exception" | "index_closed_exception" | "index_not_found_exception");
     match status {
         _ if is_unavailable || is_retriable(status) => Outcome::Failed(ConnectError::retriable(why)),
-        // An update conflicts with a concurrent writer, and has not been applied.
+        // Retry an update that conflicted with a concurrent writer, because it has not been applied.
         409 if action.operation == Operation::Update => Outcome::Failed(ConnectError::retriable(why)),
         409 => Outcome::Conflict { why, stored_version: stored_version(error) },
         400 if is_malformed(error) => Outcome::Malformed(why),
-        // Status 400 can be temporary, such as when the cluster is at its shard limit.
+        // Retry other errors with status 400, which can be temporary, such as when the cluster is at its shard limit.
         400 => Outcome::Failed(ConnectError::retriable(why)),
         _ => Outcome::Failed(ConnectError::fatal(why)),
     }

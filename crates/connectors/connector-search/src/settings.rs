@@ -1,4 +1,4 @@
-//! What follows from the settings for each record.
+//! The search sink's parsed settings, which determine each record's index, document id and schema handling.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,8 @@ pub(crate) struct Settings {
     pub on_invalid: OnError,
     pub on_malformed: OnError,
     pub on_conflict: OnError,
-    /// The handling of a conflict that versions cannot identify as a replay, such as a duplicate id in a data stream.
+    /// How to handle a version conflict that cannot be attributed to a redelivered record, such as a duplicate document id in a data
+    /// stream.
     pub on_unexplained_conflict: OnError,
     pub max_actions: usize,
     pub max_bytes: usize,
@@ -39,7 +40,8 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub(crate) fn new(config: SearchConfig) -> Result<Self, Problem> {
-        // A dead-letter queue gets the records that the Java connectors' own settings would only skip.
+        // With `errors.tolerance=all`, report failed records to the worker, so that they reach the dead-letter queue even if the
+        // connector's own settings would skip them.
         let unless_tolerant =
             |action| if config.tolerance == ErrorTolerance::All { OnError::Report } else { action };
         let settings = Self {

@@ -21,7 +21,7 @@ enum Remainder<'a> {
     Nothing,
     /// The server refuses the request as a whole, because of its size or of one action.
     Refused(ConnectError),
-    /// A search index has a new epoch, so the records from this position in the `put` need new versions.
+    /// An index's document version epoch was raised, so the records from this position in the batch must be resent with new versions.
     NewEpoch(usize),
     Retry {
         actions: Vec<&'a Action>,
@@ -76,7 +76,8 @@ impl Task {
         }
     }
 
-    /// The actions of one request for the first unacknowledged records, and the index after those records.
+    /// Builds the actions of the next bulk request from the first unacknowledged records. Also returns the position of the first record
+    /// not included.
     async fn next_actions(
         &mut self,
         records: &[SinkRecord],
@@ -137,7 +138,8 @@ impl Task {
         Ok(())
     }
 
-    /// Returns the index of the first unfinished record, if it and all later ones are to be written again.
+    /// Sends the actions in bulk requests. Returns the index of the first unfinished record, if it and all later ones must be written
+    /// again.
     async fn write(&mut self, actions: &[Action], put: &mut PutContext) -> Result<Option<usize>> {
         // A stack of pending bulk requests: the last one is sent next.
         let mut requests = vec![Vec::from_iter(actions)];
@@ -177,7 +179,8 @@ impl Task {
         Ok(None)
     }
 
-    /// Whether the record's partition can have written the stored version.
+    /// Whether a version conflict is only a replay: the `stored` document version could have been written from this record's Kafka
+    /// partition.
     async fn is_replay(&mut self, version: &Version, stored: i64, put: &PutContext) -> Result<bool> {
         let Some(offset) = version.epoch.own_offset(stored) else { return Ok(false) };
         if self.end_offsets.get(&version.partition).is_some_and(|end| offset < *end) {
@@ -188,7 +191,8 @@ impl Task {
         Ok(offset < end)
     }
 
-    /// Skips the record, or changes the index's epoch. Returns whether the record is to be written again.
+    /// Handles a document version conflict: skips a replayed record, or advances the index's version epoch so that the record replaces
+    /// the stored document. Returns whether to retry the write.
     async fn resolve_conflict(
         &mut self,
         action: &Action,
@@ -230,7 +234,7 @@ impl Task {
         let (mut repeated, mut documents, mut outage) = (Vec::new(), HashSet::new(), None);
         for (&action, item) in actions.iter().zip(items) {
             let document = action.id.as_ref().map(|id| (&action.index, id));
-            // A repeated action would undo the later ones of its document, so those are repeated too.
+            // When an action is retried, retry the later actions on the same document too, because the retry would undo them.
             if document.is_some_and(|document| documents.contains(&document)) {
                 repeated.push(action);
                 continue;

@@ -1,4 +1,5 @@
-//! Against a mock, for the failures that a real server cannot be made to show. `conformance/services/connectors` has OpenSearch.
+//! Tests the search sink against a mock server, for failures that cannot be triggered on a real one. `conformance/services/connectors`
+//! tests against OpenSearch.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -21,7 +22,8 @@ struct Mock {
     mappings: Option<Json>,
     documents: BTreeMap<String, Json>,
     versions: BTreeMap<String, i64>,
-    /// The statuses and errors (`TYPE` or `TYPE:REASON`) of the next items; 0 for the normal result.
+    /// The HTTP status and error (`TYPE` or `TYPE:REASON`) that the mock returns for each of the next bulk items. Status 0 injects no
+    /// fault.
     faults: VecDeque<(u16, &'static str)>,
     max_request_bytes: Option<usize>,
     bulks: Vec<String>,
@@ -149,7 +151,7 @@ impl Fixture {
     }
 }
 
-/// A worker whose partitions end at offset 100.
+/// A mock Connect worker that reports end offset 100 for every partition.
 #[derive(Debug)]
 struct HundredRecords;
 
@@ -245,7 +247,7 @@ async fn only_the_fault_of_a_record_makes_it_bad() {
 async fn a_replay_is_counted_and_a_recreated_or_repartitioned_topic_wins() {
     let fixture = Fixture::new().await;
     fixture.server.state().mappings = Some(json!({"_meta": {"owner": "shop"}}));
-    // Topic id, partitions and offset, and then the value that is stored.
+    // Each step has the topic id, the partition count, the record's offset, and the value expected in the index afterwards.
     let steps = [("A", 1, 50, 0), ("A", 1, 49, 0), ("B", 1, 7, 2), ("B", 1, 6, 2), ("B", 2, 0, 4)];
     for (n, (id, partitions, offset, stored)) in steps.into_iter().enumerate() {
         let mut task = fixture.task(&[]).await;

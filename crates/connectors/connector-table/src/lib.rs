@@ -1,6 +1,6 @@
 //! The table of connectors. A new connector is a row here.
 //!
-//! The binary passes the table to the worker, so an edit of a connector does not recompile the worker.
+//! The binary passes this list of connectors to the Connect worker, so that editing a connector does not recompile the worker crate.
 
 use headwater_connector_api::Plugin;
 
@@ -33,7 +33,7 @@ pub static CONNECTORS: &[Plugin] = &[
     #[cfg(feature = "mongodb")]
     Plugin::Sink(&headwater_connector_mongodb::MongoSink),
 
-    // Elasticsearch and OpenSearch.
+    // The sink connectors for Elasticsearch and OpenSearch.
     Plugin::Sink(&headwater_connector_search::ELASTICSEARCH_SINK),
     Plugin::Sink(&headwater_connector_search::OPENSEARCH_SINK),
 

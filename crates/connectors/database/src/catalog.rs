@@ -26,7 +26,7 @@ impl TableName {
         while let Some(c) = characters.next() {
             match c {
                 '"' | '`' if quote.is_none() && part.is_empty() => quote = Some(c),
-                // A doubled quote is a character of the name.
+                // A quote character ends a quoted name unless it is doubled, which escapes it.
                 _ if quote == Some(c) && characters.next_if_eq(&c).is_none() => quote = None,
                 '.' if quote.is_none() => parts.push(std::mem::take(&mut part)),
                 _ => part.push(c),
@@ -55,7 +55,7 @@ impl fmt::Display for TableName {
 pub enum ColumnType {
     /// True or false.
     Boolean,
-    /// An integer that fits in so many bits with a sign: 8, 16, 32 or 64.
+    /// An integer column, with the width of the signed integer that holds its values: 8, 16, 32 or 64 bits.
     Integer(u8),
     /// A floating-point number of 32 or 64 bits.
     Float(u8),
@@ -112,7 +112,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// The column of this name; otherwise one that differs only in case.
+    /// Finds a column by exact name, falling back to a case-insensitive match.
     #[must_use]
     pub fn column(&self, name: &str) -> Option<&Column> {
         let exact = self.columns.iter().find(|column| column.name == name);
@@ -165,7 +165,7 @@ impl Connection {
             literal(&table.name)
         );
         let rows = self.query(&sql).await?;
-        // A part of an index that is an expression has no column.
+        // Use an empty column name for an index part that is an expression.
         let column = |row: &Vec<Cell>| row.last().and_then(Cell::to_text).unwrap_or_default().into_owned();
         let indexes = rows.chunk_by(|left, right| left.first() == right.first());
         Ok(indexes.map(|index| index.iter().map(column).collect()).collect())

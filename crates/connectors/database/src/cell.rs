@@ -7,8 +7,8 @@ pub type Row = Vec<Cell>;
 
 /// A parameter, or a value of a result.
 ///
-/// Decimals, dates and times are text in SQL's notation, which the server parses by the type of the column. In results,
-/// PostgreSQL and MySQL also send numbers as text.
+/// Cells hold decimals, dates and times as text in SQL notation, which the database parses according to the column type. In query
+/// results, PostgreSQL and MySQL also return numbers as text.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Cell {
     /// SQL's NULL.

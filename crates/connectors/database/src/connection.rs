@@ -6,7 +6,7 @@ use crate::{Cell, Column, Database, Dialect, Result, Row, mysql, postgres, sqlit
 
 /// A session with a database.
 ///
-/// After an [outage](crate::ErrorKind::Outage), or if a call was cancelled, drop it and open another: the database then rolls back
+/// After an [outage](crate::ErrorKind::Outage) or a cancelled call, drop the connection and open a new one; the database then rolls back
 /// the open transaction.
 pub struct Connection(Driver);
 
@@ -104,7 +104,7 @@ impl Connection {
 
     /// Starts a transaction that will write.
     pub async fn begin(&mut self) -> Result<()> {
-        // A deferred transaction of SQLite fails at once, without waiting, when it cannot upgrade its lock.
+        // Use BEGIN IMMEDIATE on SQLite, where a deferred transaction fails without waiting if it cannot upgrade its lock.
         let sql = if self.dialect() == Dialect::Sqlite { "BEGIN IMMEDIATE" } else { "BEGIN" };
         self.run(sql).await
     }

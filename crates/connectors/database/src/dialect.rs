@@ -18,10 +18,10 @@ pub enum Dialect {
 }
 
 impl Dialect {
-    /// The most parameters of one statement that all three accept.
+    /// The maximum number of parameters per statement that PostgreSQL, MySQL and SQLite all accept.
     pub const MAX_PARAMETERS: usize = 32_766;
 
-    /// This dialect's item among those for PostgreSQL, MySQL and SQLite.
+    /// Selects this dialect's value from `[PostgreSQL, MySQL, SQLite]`.
     pub fn choose<T>(self, [postgres, mysql, sqlite]: [T; 3]) -> T {
         match self {
             Self::Postgres => postgres,
@@ -35,7 +35,7 @@ impl Dialect {
     pub fn quote(self, name: &str) -> String {
         match self {
             Self::Postgres => format!("\"{}\"", name.replace('"', "\"\"")),
-            // SQLite would take an unknown name in double quotes for a string.
+            // Use backticks for SQLite too, because it would treat an unknown double-quoted name as a string literal.
             Self::MySql | Self::Sqlite => format!("`{}`", name.replace('`', "``")),
         }
     }

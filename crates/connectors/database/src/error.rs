@@ -14,7 +14,7 @@ pub enum ErrorKind {
     Outage,
     /// The database rejects a value or a row. Other rows can still be written.
     BadRow,
-    /// The configuration, the permissions or the table must change.
+    /// A non-retriable error: the user must fix the configuration, the permissions or the table.
     Fatal,
 }
 
@@ -48,17 +48,19 @@ impl Error {
         Self::new(ErrorKind::BadRow, message)
     }
 
-    /// An ErrorResponse of PostgreSQL.
+    /// Creates an error from a PostgreSQL ErrorResponse, classified by its SQLSTATE.
     #[must_use]
     pub fn from_sqlstate(code: &str, message: &str) -> Self {
         let kind = match (code.get(..2).unwrap_or_default(), code) {
-            // A dropped database.
+            // SQLSTATE 57P04 is fatal: the database was dropped.
             (_, "57P04") => ErrorKind::Fatal,
-            // Connection, rollback, resources, operator intervention, IO; a standby, a timeout, an object or a lock in use.
+            // Retriable SQLSTATEs: connection failure, transaction rollback, insufficient resources, operator intervention, I/O error, a
+            // read-only standby, a timeout, and an object or lock in use.
             ("08" | "40" | "53" | "57", _) | (_, "58030" | "25006" | "25P03" | "55006" | "55P03") => {
                 ErrorKind::Outage
             }
-            // Cardinality, data, constraint, a view's check; a trigger's exception, a row too large for an index.
+            // SQLSTATEs caused by one row: cardinality, data, constraint and view check violations, a trigger's exception, and a row too
+            // large for an index.
             ("21" | "22" | "23" | "44", _) | (_, "P0001" | "54000") => ErrorKind::BadRow,
             _ => ErrorKind::Fatal,
         };
@@ -99,7 +101,7 @@ impl From<io::Error> for Error {
 }
 
 fn classify_io(error: &io::Error) -> Error {
-    // rustls reports a rejected certificate inside an IO error. Retrying does not change the certificate.
+    // Treat a TLS error, which rustls wraps in an I/O error, as fatal: a retry would not fix a rejected certificate.
     match error.get_ref().and_then(|cause| cause.downcast_ref::<tokio_rustls::rustls::Error>()) {
         Some(cause) => Error::fatal(format!("TLS failed: {cause}")),
         None => Error::outage(error.to_string()),
@@ -118,7 +120,8 @@ impl From<tokio_postgres::Error> for Error {
     }
 }
 
-/// The PostgreSQL driver also uses `io::Error` for messages that it cannot encode or parse.
+/// Whether an error is a network failure. The PostgreSQL driver also uses `io::Error` for messages that it cannot encode or parse, which
+/// do not count.
 fn is_network_error(cause: &(dyn std::error::Error + 'static)) -> bool {
     let kind = cause.downcast_ref::<io::Error>().map(io::Error::kind);
     kind.is_some_and(|kind| !matches!(kind, io::ErrorKind::InvalidInput | io::ErrorKind::InvalidData))
@@ -148,18 +151,20 @@ impl From<mysql_async::Error> for Error {
     }
 }
 
-/// The driver does not export the type of this error.
+/// Detects an exceeded `max_allowed_packet` by the error message, because the MySQL driver does not export the error's type.
 fn is_packet_too_large(error: &io::Error) -> bool {
     error.kind() == io::ErrorKind::Other && error.to_string().contains("max_allowed_packet")
 }
 
 fn mysql_kind(code: u16, state: &str) -> ErrorKind {
     match (code, state.get(..2).unwrap_or_default()) {
-        // A packet too large, truncated data, a missing default, a wrong value, a failed CHECK, a trigger's SIGNAL.
+        // MySQL errors caused by one row: an oversized packet, truncated data, a missing default, an invalid value, a failed CHECK, or a
+        // trigger's SIGNAL.
         (1153 | 1265 | 1300 | 1364 | 1366 | 1411 | 1644 | 3819 | 3988, _) | (_, "22" | "23") => {
             ErrorKind::BadRow
         }
-        // A full disk or table, no memory, too many connections, a lock timeout, a read-only server, a killed connection.
+        // Retriable MySQL errors: a full disk or table, no memory, too many connections, a lock timeout, a read-only server, or a killed
+        // connection.
         (1021 | 1037 | 1041 | 1114 | 1203 | 1205 | 1226 | 1290 | 1412 | 1615 | 1836 | 1927 | 4031, _)
         | (_, "08" | "40" | "70") => ErrorKind::Outage,
         _ => ErrorKind::Fatal,

@@ -10,7 +10,7 @@
 //!   cannot request one (`LOCAL INFILE`).
 //! - A session uses UTC and rejects values that do not fit. PostgreSQL and SQLite sync a commit before they report it.
 //!
-//! What it does not know: records, schemas and the settings of connectors.
+//! Out of scope for this crate: Connect records, schemas and connector settings.
 
 mod catalog;
 mod cell;

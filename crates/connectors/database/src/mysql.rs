@@ -21,7 +21,8 @@ const BINARY: u16 = 63;
 /// Prepared statements kept per session.
 const MAX_STATEMENTS: usize = 64;
 
-/// Strict mode turns truncation into an error, and an id of 0 stays 0. A cursor may stall for an hour under back-pressure.
+/// The MySQL session settings: truncation is an error, an auto-increment id of 0 stays 0, and a cursor may stall for an hour under
+/// back-pressure.
 const SETUP: &str = "SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, net_write_timeout = 3600, \
     sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'STRICT_ALL_TABLES', 'NO_AUTO_VALUE_ON_ZERO')";
 
@@ -67,11 +68,11 @@ pub async fn connect(settings: &ServerSettings) -> Result<Conn> {
 }
 
 async fn connect_to(address: &Address, settings: &ServerSettings, max_packet: Option<usize>) -> Result<Conn> {
-    // Without a handler for LOCAL INFILE the driver refuses the server's requests for files.
+    // Set no LOCAL INFILE handler, so that the driver rejects the server's requests for local files.
     let options = OptsBuilder::default()
         .ip_or_hostname(&address.host)
         .tcp_port(address.port)
-        // With `prefer_socket`, the driver would reconnect to a socket path that the server names.
+        // Disable `prefer_socket`, or the driver would reconnect to a Unix socket path that the server names.
         .prefer_socket(false)
         .tcp_keepalive(Some(KEEPALIVE))
         .user(Some(&settings.user))
@@ -93,7 +94,8 @@ async fn connect_to(address: &Address, settings: &ServerSettings, max_packet: Op
     if settings.primary_only && connection.query_first("SELECT @@read_only + 0").await? == Some(1) {
         return Err(Error::outage("the server is read-only"));
     }
-    // REPEATABLE READ locks the gaps around missing keys, so writers of different rows would deadlock. A binary log of statements needs it.
+    // Use READ COMMITTED, because the gap locks of REPEATABLE READ would deadlock writers of different rows. A statement-based binlog
+    // needs REPEATABLE READ, so the level is then left unchanged.
     if connection.query_first("SELECT @@binlog_format = 'STATEMENT'").await? != Some(1) {
         connection.query_drop("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED").await?;
     }
@@ -158,7 +160,7 @@ fn column_type(column: &mysql_async::Column) -> ColumnType {
         Wire::MYSQL_TYPE_FLOAT => ColumnType::Float(32),
         Wire::MYSQL_TYPE_DOUBLE => ColumnType::Float(64),
         Wire::MYSQL_TYPE_DECIMAL | Wire::MYSQL_TYPE_NEWDECIMAL => {
-            // The length counts the sign and the decimal point.
+            // Derive the precision from the column length, which includes the sign and the decimal point.
             let marks = u32::from(!is_unsigned) + u32::from(column.decimals() > 0);
             let precision = u16::try_from(column.column_length().saturating_sub(marks)).ok();
             ColumnType::Decimal(precision.map(|precision| (precision, i16::from(column.decimals()))))
@@ -186,7 +188,7 @@ impl Rows<'_> {
             Some(Value::Bytes(bytes)) => {
                 String::from_utf8(bytes).map_or_else(|error| Cell::Bytes(error.into_bytes()), Cell::Text)
             }
-            // The text protocol has only strings and NULL.
+            // Any non-string value is NULL, because MySQL's text protocol has no other types.
             _ => Cell::Null,
         };
         Ok(Some(row.unwrap_raw().into_iter().zip(&self.is_binary).map(cell).collect()))

@@ -25,7 +25,7 @@ pub enum Database {
 }
 
 impl Database {
-    /// The SQL that it understands.
+    /// The SQL dialect of this database.
     #[must_use]
     pub fn dialect(&self) -> Dialect {
         match self {
@@ -147,7 +147,7 @@ impl Password {
         Self(text.into())
     }
 
-    /// The text, for authentication only.
+    /// Returns the password in plain text. Use it only to authenticate.
     #[must_use]
     pub fn expose(&self) -> &str {
         &self.0
@@ -184,13 +184,13 @@ impl TlsSettings {
         let store = read_tls_file(path)?;
         match headwater_tls::trust_store_as_pem(&store, self.root_password.as_ref().map(Password::expose)) {
             Ok(pem) => Ok(pem.into()),
-            // MySQL's driver also reads a single certificate in DER.
+            // Pass a single DER certificate through unchanged, because the MySQL driver can read it.
             Err(_) if self.root_password.is_none() && store.first() == Some(&DER_SEQUENCE) => Ok(store),
             Err(why) => Err(Error::fatal(format!("{}: {why}", path.display()))),
         }
     }
 
-    /// As in libpq, `require` verifies the certificate if a CA is configured.
+    /// Whether the server's certificate is verified. As in libpq, the mode `require` verifies it too if a CA is configured.
     pub(crate) fn verifies_certificate(&self) -> bool {
         self.mode >= TlsMode::VerifyCa || (self.mode == TlsMode::Require && self.root_certificates.is_some())
     }

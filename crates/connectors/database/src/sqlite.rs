@@ -68,7 +68,7 @@ impl Session {
     pub(crate) async fn describe(&self, sql: &str) -> Result<Vec<Column>> {
         let sql = sql.to_owned();
         self.with(move |connection| {
-            // Preparing alone does not notice that another connection has changed the schema.
+            // Query `sqlite_schema` first, because merely preparing a statement does not detect another connection's schema changes.
             connection.query_row("SELECT count(*) FROM sqlite_schema", [], |_| Ok(()))?;
             let statement = connection.prepare(&sql)?;
             let columns = statement.columns().map(|it| Column::new(it.name(), column_type(it.decl_type())));
@@ -83,7 +83,7 @@ impl Session {
         tokio::task::spawn_blocking(move || {
             let connection = connection.lock().unwrap_or_else(PoisonError::into_inner);
             if let Err(error) = send_rows(&connection, &sql, &sender) {
-                // The cursor may have been dropped.
+                // Ignore a failure to send the error, because the cursor may have been dropped.
                 let _ = sender.blocking_send(Err(error.into()));
             }
         });

@@ -1,6 +1,7 @@
 //! JDBC URLs, and the URLs of libpq and the MySQL shell.
 //!
-//! A parameter is obeyed, ignored as tuning of a Java driver, or refused by name. Messages never quote a value.
+//! Each URL parameter is either applied, ignored because it only tunes a Java driver, or rejected with an error that names it. Error
+//! messages never include a parameter's value.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -12,7 +13,7 @@ use crate::{Address, Database, Error, Password, Result, ServerSettings, TlsMode}
 /// Turns the name of a file into the path to open, or says why the file is not allowed.
 pub type ResolveFile<'a> = &'a dyn Fn(&Path) -> std::result::Result<PathBuf, String>;
 
-/// Parameters that change neither data nor security here, in lower case.
+/// The lower-case names of JDBC URL parameters that can be ignored, because they affect neither data nor security in this implementation.
 const TUNING: &str = "allowmultiqueries allowpublickeyretrieval assumeminserverversion autoreconnect autosave binarytransfer \
     busy_timeout cache_size cacheprepstmts cacheserverconfiguration characterencoding charactersetresults charset client_encoding \
     connectiontimezone defaultfetchsize defaultrowfetchsize hostrecheckseconds keepalives loadbalancehosts loggerlevel \
@@ -61,7 +62,7 @@ fn sqlite(rest: &str, resolve: ResolveFile<'_>) -> Result<PathBuf> {
         return Err(Error::fatal("a SQLite URL must name a file, as in jdbc:sqlite:orders.db"));
     }
     let resolved = resolve(Path::new(path)).map_err(Error::fatal)?;
-    // SQLite would read a relative name that begins with `file:` as a URI.
+    // Make the path absolute, because SQLite would read a relative name that begins with `file:` as a URI.
     std::path::absolute(resolved)
         .map_err(|error| Error::fatal(format!("cannot resolve {path}: {error}")).with_source(error))
 }
@@ -125,13 +126,13 @@ fn address(text: &str, default_port: u16) -> Result<Address> {
     }
 }
 
-/// The drivers' older boolean parameters, which count only without `sslmode`.
+/// The TLS parameters of a JDBC URL. The legacy boolean parameters apply only if `sslmode` is not set.
 #[derive(Default)]
 struct TlsFlags {
     mode: Option<TlsMode>,
     /// `ssl` of PostgreSQL's driver.
     ssl: Option<bool>,
-    /// `useSSL` and `requireSSL` of MySQL's.
+    /// The URL parameters `useSSL` and `requireSSL` of MySQL's JDBC driver.
     use_ssl: Option<bool>,
     verify: Option<bool>,
 }
@@ -179,8 +180,8 @@ fn apply(
         "currentschema" => settings.search_path = Some(value),
         "options" => settings.options = Some(value),
         "connecttimeout" | "connect_timeout" | "logintimeout" => {
-            // PostgreSQL uses seconds and MySQL milliseconds. Values below 1000 are read as seconds, because no useful timeout in
-            // either unit is near 1000.
+            // The connect timeout is in seconds for PostgreSQL and in milliseconds for MySQL. Read values below 1000 as seconds, because
+            // no useful timeout is near 1000 in either unit.
             settings.connect_timeout = match value.parse().map_err(|_| invalid())? {
                 0 => settings.connect_timeout,
                 seconds @ ..1000 => Duration::from_secs(seconds),
@@ -219,7 +220,7 @@ fn unsupported(name: &str) -> Error {
 /// Decodes `%XX`. Java's drivers also read `+` as a space.
 fn decode(text: &str, plus_is_space: bool) -> Result<String> {
     let invalid = || Error::fatal("the database URL has invalid percent-encoding: write % as %25");
-    // The decoder would keep a malformed escape as text.
+    // Reject malformed percent escapes, which the decoder would keep as literal text.
     let is_escape = |rest: &str| rest.bytes().take(2).filter(u8::is_ascii_hexdigit).count() == 2;
     if !text.split('%').skip(1).all(is_escape) {
         return Err(invalid());

@@ -15,7 +15,7 @@ const MAX_QUEUED: usize = 5_000;
 const MAX_REPEATING: usize = 1_000;
 /// The maximum events per batch, so that a batch stays below 1 MiB even if JSON escapes every character.
 const MAX_BATCH: usize = 40;
-/// The rate limiter's cost of one event. Each millisecond adds as many units as the limit has events per second.
+/// The rate limiter tokens that one audit event consumes. A limit of N events per second refills N tokens per millisecond.
 const COST: u64 = 1_000;
 
 /// The numbers of omitted and queued audit events, for metrics.
@@ -38,12 +38,13 @@ pub struct Buffer {
 #[derive(Debug, Default)]
 struct Partition {
     queue: VecDeque<Event>,
-    /// The part of the burst allowance that was in use at `charged_ms`.
+    /// How much of the audit rate limiter's burst capacity was used at the time `charged_ms`. Each event adds to it, and it decreases
+    /// over time.
     debt: u64,
     charged_ms: u64,
     /// The repetition counts, keyed by the event without its time.
     repeating: BTreeMap<Event, Repetitions>,
-    /// The next report of omitted events.
+    /// The pending audit event that reports that other events were dropped.
     omission: Option<Event>,
     next_omission_ms: u64,
     omitted: u64,
@@ -64,7 +65,7 @@ impl Buffer {
 
     pub fn push(&mut self, now_ms: u64, mut event: Event) {
         event.truncate();
-        // The order of changes matters, so each one is written.
+        // Never merge repeated administrative changes (audit partition 0) into a count, because their order matters.
         let key = (event.partition() != 0).then(|| Event { time: 0, ..event.clone() });
         let partition = &mut self.partitions[event.partition()];
         if let Some(repetitions) = key.as_ref().and_then(|key| partition.repeating.get_mut(key)) {
@@ -99,7 +100,7 @@ impl Buffer {
         self.partitions[partition].queue.drain(..count);
     }
 
-    /// Whether nothing becomes due before the next [`Self::push`].
+    /// Whether the buffer has no pending audit events, so that there is nothing to write until the next [`Self::push`].
     #[must_use]
     pub fn is_idle(&self) -> bool {
         self.partitions
@@ -164,7 +165,7 @@ impl Partition {
         for event in due {
             if self.queue.len() < MAX_QUEUED { self.queue.push_back(event) } else { self.omit(event) }
         }
-        // The report of omitted events may exceed the queue's limit by one.
+        // Queue the event that reports dropped audit events even if the queue is full; it may exceed the limit by one.
         if now_ms >= self.next_omission_ms
             && self.queue.len() <= MAX_QUEUED
             && let Some(report) = self.omission.take()

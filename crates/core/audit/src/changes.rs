@@ -49,12 +49,12 @@ pub(crate) struct Results {
     pub overall: i16,
     /// The error code of each listed change.
     by_key: BTreeMap<String, i16>,
-    /// The resources that the request names only by id.
+    /// The names, taken from the response, of resources that the request identifies only by id.
     pub resources: BTreeMap<String, String>,
 }
 
 impl Results {
-    /// Of several codes for one key, the first error counts.
+    /// Records the error code of the change identified by `key`. If there are several, the first nonzero code is kept.
     pub fn add(&mut self, key: impl ToString, code: i16) {
         if let Some(result @ 0) = self.by_key.get_mut(&key.to_string()) {
             *result = code;
@@ -123,7 +123,7 @@ impl Changes {
             };
             let resource =
                 results.as_ref().and_then(|it| it.resources.get(&key).cloned()).unwrap_or(resource);
-            // An error's message is left out, because it can quote a value.
+            // Record only the error code's name in the audit event, because the error message can quote a sensitive value.
             let error = code.filter(|code| code.is_error()).map_or("", |code| code.name());
             Event::new(Category::Change, outcome, action).resource(resource).detail(detail).error(error)
         });

@@ -28,7 +28,7 @@ pub enum Outcome {
     Failure,
     /// The request timed out or its client disconnected. It may have taken effect.
     Unknown,
-    /// The event only counts other events, which exceeded a limit.
+    /// A summary event that counts the audit events dropped because a limit was exceeded.
     Omitted,
 }
 

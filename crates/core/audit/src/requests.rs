@@ -34,7 +34,7 @@ use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest
 
 use crate::changes::{Audited, Change, ChangeList, Changes, Results};
 
-/// The resource types of configurations.
+/// The protocol's config resource type codes.
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 const BROKER_LOGGER: i8 = 8;
@@ -82,7 +82,7 @@ pub(crate) fn change(resource: String, detail: String) -> Change {
     Change { key: resource.clone(), resource, detail }
 }
 
-/// A change of a group's offsets. The id is cut, because it is repeated for each partition.
+/// The audit entry for a change of a group's offsets. The group id is truncated, because it is repeated for each partition.
 pub(crate) fn of_group(group: &str, key: String, suffix: &str) -> Change {
     Change { resource: format!("GROUP {group:.255}"), detail: format!("{key}{suffix}"), key }
 }
@@ -113,7 +113,8 @@ fn configured(kind: i8, name: &str) -> String {
     format!("{kind} {name}")
 }
 
-/// The value is shown only if the setting is known, and is neither a password nor a URL, which can contain one.
+/// Formats a setting as `name=value` for the audit log. The value is hidden for unknown settings, passwords, and URLs, which can contain
+/// a password.
 fn setting(kind: i8, name: &str, value: Option<&str>) -> String {
     let definition = match kind {
         TOPIC => config::topic::definition(name),

@@ -1,5 +1,5 @@
-//! Offset resets and transaction aborts. Tools use the APIs of consumers, producers and coordinators for them, and only the
-//! client id distinguishes their requests.
+//! Recognizes offset resets and transaction aborts by admin tools, for the audit log. They use the same APIs as consumers, producers and
+//! coordinators, so only the client id distinguishes them.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
@@ -11,7 +11,7 @@ use crate::requests::{change, of_group, partition};
 
 /// The start of the default client id of Java's admin client, and of our tools.
 const ADMIN_CLIENT: &str = "adminclient-";
-/// The end of a transaction coordinator's client id.
+/// The client id suffix of transaction coordinators. Their WriteTxnMarkers requests are not audited.
 const COORDINATOR: &str = "-txn-marker-sender";
 
 impl Changes {
@@ -33,7 +33,7 @@ impl Changes {
     }
 }
 
-/// From version 10, OffsetCommit has topic ids in place of names.
+/// A topic's name, or its id if the name is empty, as in OffsetCommit from version 10.
 fn name_or_id(name: &str, id: &impl ToString) -> String {
     if name.is_empty() { id.to_string() } else { name.to_owned() }
 }

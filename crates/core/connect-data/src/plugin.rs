@@ -12,18 +12,18 @@ pub enum Written {
 
 /// Converts a record's keys, or its values, to the bytes in a topic and back.
 pub trait Converter: Send {
-    /// Appends to `out`. After an error, `out` may end with a part of the value.
+    /// Serializes a key or value and appends it to `out`. After an error, `out` may end with partial output.
     fn serialize(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<Written>;
 
     fn deserialize(&mut self, bytes: Option<&[u8]>) -> Result<SchemaAndValue>;
 }
 
-/// Headers are converted in the same way as keys and values, but not by the same set of classes.
+/// The trait of header converters. It is the same as for keys and values, although the available converter classes differ.
 pub use self::Converter as HeaderConverter;
 
 /// A single message transform.
 pub trait Transform: Send {
-    /// Returns none to drop the record.
+    /// Transforms a record, or returns `None` to drop it.
     fn apply(&mut self, record: Record) -> Result<Option<Record>>;
 }
 

@@ -34,7 +34,7 @@ impl From<Struct> for SchemaAndValue {
     }
 }
 
-/// A record may have several headers with the same key.
+/// A record header. A record may have several headers with the same key.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Header {
     pub key: Arc<str>,

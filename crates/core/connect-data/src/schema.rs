@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use crate::{ConnectError, Result, Value};
 
-/// Bounds the digits that a decimal from a record can expand to. PostgreSQL's greatest scale is 16,383.
+/// The maximum absolute scale of a decimal, which bounds the number of digits that a value can expand to. It exceeds PostgreSQL's maximum
+/// of 16,383.
 pub(crate) const MAX_SCALE: u32 = 20_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -89,13 +90,13 @@ pub struct Field {
     pub schema: Schema,
 }
 
-/// The description of a value. A clone shares it.
+/// A Kafka Connect schema, which describes the type of a value. Clones share the same data.
 #[derive(Debug, Clone)]
 pub struct Schema(Shared);
 
 #[derive(Debug, Clone)]
 enum Shared {
-    /// Primitive schemas need no allocation and have one identity, however often they are created.
+    /// A static primitive schema. It needs no allocation, and all uses share one instance.
     Static(&'static Built),
     Counted(Arc<Built>),
 }
@@ -148,7 +149,7 @@ pub struct SchemaBuilder {
 }
 
 impl SchemaBuilder {
-    /// A primitive type, or a struct without fields. Arrays and maps have constructors of their own.
+    /// Starts a schema for a primitive type, or for a struct with no fields yet. Arrays and maps have their own constructors.
     pub const fn new(schema_type: SchemaType) -> Self {
         Self {
             schema_type,
@@ -420,7 +421,7 @@ impl fmt::Display for Schema {
 /// A cache of values derived from schemas, keyed by the schema's address.
 #[derive(Debug)]
 pub struct SchemaCache<T> {
-    /// An entry holds its schema, so that the address is not reused.
+    /// The cached values, keyed by schema address. Each entry keeps its schema alive, so that the address is not reused.
     entries: BTreeMap<usize, (Schema, T)>,
 }
 
@@ -431,7 +432,8 @@ impl<T> Default for SchemaCache<T> {
 }
 
 impl<T> SchemaCache<T> {
-    /// A full cache is emptied. Only a source with more tables than this, or one that builds a schema for each record, fills it.
+    /// The maximum number of cached schemas; a full cache is cleared. Only a source with more tables than this, or one that builds a
+    /// schema per record, fills it.
     const CAPACITY: usize = 4096;
 
     pub fn get(&self, schema: &Schema) -> Option<&T> {

@@ -233,7 +233,7 @@ impl Struct {
         Self { schema, values }
     }
 
-    /// The fast way to build a struct.
+    /// Builds a struct from one value per field, in schema order. This is faster than setting fields by name.
     ///
     /// # Panics
     /// If the number of values is not the number of fields.

@@ -29,8 +29,8 @@ pub struct Bootstrap {
 }
 
 impl Bootstrap {
-    /// Feature levels (those above 0, `metadata.version` first) and cluster-wide configuration. `kraft.version` is not among the
-    /// records: it is in the control records of the log's first snapshot.
+    /// Builds the bootstrap records: the feature levels above 0, with `metadata.version` first, and the cluster-wide configuration.
+    /// `kraft.version` is omitted, because it is in the control records of the log's first snapshot.
     #[must_use]
     pub fn new(
         metadata_version: MetadataVersion,
@@ -69,7 +69,7 @@ impl Bootstrap {
         &self.records
     }
 
-    /// The level of `metadata.version`; the last one wins.
+    /// The `metadata.version` in the bootstrap records. If several records set it, the last one applies.
     #[must_use]
     pub fn metadata_version(&self) -> Option<MetadataVersion> {
         let level = |record: &MetadataRecord| match record {
@@ -97,7 +97,7 @@ fn abort() -> MetadataRecord {
     AbortTransactionRecord { reason: Some("Controller failover".to_owned()) }.into()
 }
 
-/// This controller has become the active one. The records are those of the cluster's first start.
+/// The operation that runs when this controller becomes active. Holds the bootstrap records to write at the cluster's first start.
 #[derive(Clone, Debug)]
 pub struct Activate(pub Bootstrap);
 
@@ -111,7 +111,7 @@ impl Controller {
     /// The activation records, and a message to log.
     pub(crate) fn activate(&self, bootstrap: &Bootstrap) -> Decision<String> {
         let open = self.open_transaction();
-        // The `metadata.version` in effect after the open transaction is aborted.
+        // If a metadata transaction is open, use the `metadata.version` from before it, because activation aborts that transaction.
         let version = match &open {
             Some((_, before)) => before.image.features.metadata_version(),
             None => self.state.image.features.metadata_version(),

@@ -23,7 +23,7 @@ use crate::state::Controller;
 /// The numeric type of a quota value.
 #[derive(Clone, Copy)]
 enum Number {
-    /// An integer type: its maximum and its Java name.
+    /// The quota must be an integer. Holds the maximum value, and the Java type name for error messages.
     Whole(f64, &'static str),
     Any,
 }
@@ -37,7 +37,7 @@ const OF_CLIENTS: &[(&str, Number)] = &[
     ("request_percentage", Number::Any),
     ("controller_mutation_rate", Number::Any),
 ];
-/// Quotas of addresses (`QuotaConfig.ipConfigs`).
+/// The quota settings that are valid for an IP address entity (`QuotaConfig.ipConfigs`).
 const OF_ADDRESSES: &[(&str, Number)] = &[("connection_creation_rate", INT)];
 
 /// An AlterClientQuotas request, with the result of resolving its host names.
@@ -87,7 +87,8 @@ impl Controller {
             let keys: BTreeSet<&str> = entry.ops.iter().map(|op| op.key.as_str()).collect();
             let known = results.iter().position(|(it, _)| *it == entity);
             if known.is_some() || keys.len() < entry.ops.len() {
-                // Kafka has a separate message for a duplicate quota key, but overwrites it with this one.
+                // Report a duplicate quota key as a duplicate entity. Kafka has a separate message for it, but overwrites that with the
+                // duplicate entity message.
                 let error = invalid(format!("Ignoring duplicate entity {}", quota_entity::text(&entity)));
                 match known {
                     Some(at) => results[at].1 = Err(error),
@@ -109,7 +110,7 @@ impl Controller {
         if request.validate_only { Decision::answer(response) } else { Decision::atomic(records, response) }
     }
 
-    /// The records for one entity.
+    /// Validates the quota changes of one client quota entity, and returns the metadata records that apply them.
     fn alter_quotas_of(
         &self,
         entity: &QuotaEntity,
@@ -173,7 +174,7 @@ fn keys_of(
     }
     match entity.get("ip") {
         None => Ok(OF_CLIENTS),
-        // The missing space matches Kafka's message.
+        // The typo "shouldnot" is intentional: it matches Kafka's error message.
         Some(_) if entity.len() > 1 => Err(invalid(
             "Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId",
         )),

@@ -50,7 +50,7 @@ impl Controller {
         let ConfigReplacement { resource, configs } = replacement;
         let current = self.state.image.configs.of(resource);
         let before = |key: &str| current.and_then(|configs| configs.get(key));
-        // Kafka writes unchanged broker settings too, which makes the brokers reload secrets.
+        // Write records for unchanged broker settings too, as Kafka does, so that the brokers reload secrets.
         let writes = |(key, value): &(&String, &String)| {
             resource.kind == ResourceType::BROKER || before(key) != Some(value)
         };

@@ -105,8 +105,8 @@ impl Controller {
         }
     }
 
-    /// The next replica in assignment order after a leader that has left `isr`. If the first one were elected instead, two replicas
-    /// with the same damage would alternate, and a third that can repair them would never lead.
+    /// Chooses the new leader when the leader has left `isr`: the next eligible replica after it in assignment order. Always choosing the
+    /// first replica would let two replicas with the same damage alternate, and a third that could repair them would never lead.
     fn successor(&self, partition: &Partition, isr: &[NodeId]) -> Option<NodeId> {
         if isr.contains(&partition.leader) || partition.is_reassigning() {
             return None;

@@ -18,7 +18,7 @@ use crate::error::ApiError;
 use crate::java_hash_map;
 use crate::state::Controller;
 
-/// The outcome for one user.
+/// The SCRAM credential deletion or upsertion requested for one user, or the error that rejects it.
 enum Change<'a> {
     Delete(&'a ScramCredentialDeletion),
     Upsert(&'a ScramCredentialUpsertion),

@@ -13,7 +13,7 @@
 //! | controlled shutdown | (leads partitions, or others have not replayed that it does not) | controlled shutdown |
 //! | controlled shutdown | (otherwise) | shutdown now |
 //!
-//! A broker in "shutdown now" is fenced. Heartbeats that change nothing write no records.
+//! A broker that is told to shut down now is also fenced. Heartbeats that change nothing write no metadata records.
 //!
 //! Differs from Kafka:
 //! - Controlled shutdown is read from the broker's registration, so that it survives a controller failover.
@@ -87,7 +87,8 @@ impl Controller {
         let caught_up = request.current_metadata_offset >= registered_at.0;
         let next = self.next_state(broker, request, caught_up);
         let mut records = Vec::new();
-        // The previous controller may have failed partway through moving this broker's leaderships.
+        // Repeat the transition to controlled shutdown if the broker still leads partitions: the previous controller may have failed
+        // partway through moving them.
         if ControlState::of(broker) != next
             || (next == ControlState::ControlledShutdown && self.has_leaderships(broker.id))
         {
@@ -211,7 +212,8 @@ impl Controller {
         self.leader_and_isr_updates(&places, AvailabilityChange::Crashed(broker.id), records);
         let online: Vec<Uuid> =
             broker.directories.iter().copied().filter(|directory| !gone.contains(directory)).collect();
-        // A record cannot say that no directory is left: an empty list means no change. Such a broker stops by itself.
+        // Skip the registration change if all log directories are offline, because an empty `log_dirs` means no change. Such a broker
+        // shuts itself down.
         if !online.is_empty() {
             records.push(change(broker, |record| record.log_dirs = online));
         }
@@ -244,7 +246,7 @@ pub(crate) fn fencing(broker: &BrokerRegistration) -> MetadataRecord {
     change(broker, |record| record.fenced = 1)
 }
 
-/// A record that changes a registration.
+/// Builds a `BrokerRegistrationChangeRecord` for this broker; `set` fills in the changed fields.
 fn change(
     broker: &BrokerRegistration,
     set: impl FnOnce(&mut BrokerRegistrationChangeRecord),

@@ -34,7 +34,7 @@ impl ControllerConfig {
     pub fn node_value(&self, key: &str) -> Value {
         let Some(row) = node::definition(key) else { return Value::Null };
         match self.static_config.get(key) {
-            // The file was checked when the node started.
+            // Parsing cannot fail here, because the configuration file was validated when the node started.
             Some(text) => row.parse(text).unwrap_or(Value::Null),
             None => row.default_value(),
         }
@@ -47,7 +47,7 @@ impl ControllerConfig {
         }
     }
 
-    /// `broker.session.timeout.ms`.
+    /// How long a broker may go without a heartbeat before it is fenced (`broker.session.timeout.ms`).
     #[must_use]
     pub fn session_timeout_ms(&self) -> i64 {
         self.number("broker.session.timeout.ms", 9_000)
@@ -60,13 +60,14 @@ impl ControllerConfig {
         is_enabled.then(|| self.number("leader.imbalance.check.interval.seconds", 300).saturating_mul(1_000))
     }
 
-    /// `unclean.leader.election.interval.ms`.
+    /// The interval between periodic elections for leaderless partitions (`unclean.leader.election.interval.ms`).
     #[must_use]
     pub fn unclean_election_interval_ms(&self) -> i64 {
         self.number("unclean.leader.election.interval.ms", 300_000)
     }
 
-    /// `controller.quota.window.num` and `controller.quota.window.size.seconds`.
+    /// The number and length of the controller mutation quota's windows (`controller.quota.window.num`,
+    /// `controller.quota.window.size.seconds`).
     #[must_use]
     pub(crate) fn mutation_windows(&self) -> Windows {
         let number =
@@ -82,7 +83,7 @@ impl ControllerConfig {
         !waived.iter().any(|name| name == CLIENT_QUOTAS)
     }
 
-    /// `delete.topic.enable`.
+    /// Whether topics may be deleted (`delete.topic.enable`).
     #[must_use]
     pub fn delete_topic_enable(&self) -> bool {
         self.node_value("delete.topic.enable") != Value::Boolean(false)

@@ -66,8 +66,8 @@ impl Controller {
         }
     }
 
-    /// A dead-letter topic that does not accept dead letters stalls its group. A topic that does not exist yet is allowed, and so is
-    /// the group's current one.
+    /// Rejects a group's dead-letter topic if it lacks `errors.deadletterqueue.group.enable=true`, because the group would stall. A topic
+    /// that does not exist yet is allowed, and so is the group's current one.
     fn check_dead_letter_topic(&self, group: &ConfigResource, name: &str) -> Result<(), ApiError> {
         const ENABLE: &str = "errors.deadletterqueue.group.enable";
         let image = &self.state.image;

@@ -62,7 +62,8 @@ impl Controller {
         Decision { soft: quota.soft(), ..Decision::atomic(records, response) }
     }
 
-    /// Appends the records of one topic, all or none.
+    /// Validates one topic of a CreatePartitions request, and appends the metadata records of all its new partitions, or none on an
+    /// error.
     fn add_partitions(
         &self,
         request: &CreatePartitionsTopic,
@@ -89,7 +90,7 @@ impl Controller {
         quota.take(additional)?;
         let (first, factor) = match topic.partitions().next() {
             Some((_, partition)) => (topic.partition_count(), partition.replicas.len()),
-            // Topics are created with their partitions in one batch.
+            // A topic without partitions cannot occur, because a topic and its partitions are created in one metadata batch.
             None => return Err(ApiError::of(ErrorCode::UnknownServerError)),
         };
         let partitions = match &request.assignments {

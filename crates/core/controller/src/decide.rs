@@ -63,7 +63,7 @@ pub trait Operation: Send + 'static {
     fn decide(&self, controller: &Controller, context: &Context) -> Decision<Self::Answer>;
 }
 
-/// One row for each operation: its type, its result type and its handler.
+/// Implements `Operation` for each listed controller operation, given its type, result type and handler.
 macro_rules! operations {
     ($($operation:ty => $answer:ty: |$controller:ident, $context:ident, $input:ident| $decide:expr;)*) => {
         $(impl Operation for $operation {

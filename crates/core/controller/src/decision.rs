@@ -8,7 +8,7 @@ use crate::sessions::Soft;
 /// The most records that one user's request may lead to (`QuorumController.MAX_RECORDS_PER_USER_OP`).
 pub(crate) const MAX_RECORDS_PER_USER_OP: usize = 10_000;
 
-/// The inputs of a decision other than the state and the operation.
+/// The time, log offset and random numbers that the controller needs to process an operation, supplied by the caller.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
     /// Monotonic time in milliseconds.
@@ -40,12 +40,12 @@ impl<A> Decision<A> {
         Self { records: Vec::new(), atomic: false, answer, soft: Vec::new(), kraft_version: None }
     }
 
-    /// Records of which any prefix is a valid state.
+    /// Creates a non-atomic decision. Any prefix of `records` must leave the metadata in a valid state.
     pub(crate) fn records(records: Vec<MetadataRecord>, answer: A) -> Self {
         Self { records, atomic: false, answer, soft: Vec::new(), kraft_version: None }
     }
 
-    /// Records that are appended together.
+    /// Creates a decision whose metadata records are appended atomically.
     pub(crate) fn atomic(records: Vec<MetadataRecord>, answer: A) -> Self {
         Self { records, atomic: true, answer, soft: Vec::new(), kraft_version: None }
     }

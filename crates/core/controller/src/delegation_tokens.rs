@@ -47,7 +47,7 @@ pub struct TokenChange {
     pub hmac: Vec<u8>,
     /// The principal that sent the request.
     pub principal: Principal,
-    /// The time from now until the new expiry.
+    /// The time from now until the delegation token's new expiry, in milliseconds.
     pub period_ms: i64,
     /// The time of the request.
     pub wall_clock_ms: i64,
@@ -59,7 +59,7 @@ pub struct RenewDelegationToken(pub TokenChange);
 /// Sets a token's expiry time and returns it. A negative period removes the token.
 pub struct ExpireDelegationToken(pub TokenChange);
 
-/// Returns the number of tokens removed; more expired tokens may remain.
+/// Removes expired delegation tokens, and returns how many were removed. More expired tokens may remain.
 #[derive(Clone, Copy, Debug)]
 pub struct RemoveExpiredTokens {
     /// The current time.
@@ -129,7 +129,8 @@ impl Controller {
         found.map(|token| &**token).ok_or(ErrorCode::DelegationTokenNotFound)
     }
 
-    /// The requested period, capped by the setting `key`, which is also the default.
+    /// Caps a requested delegation token period at the value of the setting `key`. That value is also used if no positive period is
+    /// requested.
     fn period_ms(&self, key: &str, wanted_ms: i64) -> i64 {
         let most_ms = self.config().number_or(key, None, 0);
         if wanted_ms > 0 { most_ms.min(wanted_ms) } else { most_ms }

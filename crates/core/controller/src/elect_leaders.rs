@@ -15,7 +15,7 @@ use crate::error::ApiError;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;
 
-/// `org.apache.kafka.common.ElectionType`.
+/// The type of a requested leader election, preferred or unclean (`org.apache.kafka.common.ElectionType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ElectionType {
     Preferred,

@@ -1,8 +1,8 @@
 //! Periodic election for partitions without a leader (`ReplicationControlManager.maybeElectUncleanLeaders`). This is how
 //! `unclean.leader.election.enable` takes effect on partitions that lost their leader before it was set.
 //!
-//! Differs from Kafka: clean elections are held too. They are missing where a controller has failed between the record that
-//! unfences a broker and those that make it a leader.
+//! Differs from Kafka: this periodic check also runs clean elections. They can be outstanding if a controller failed after writing the
+//! record that unfences a broker, but before the records that make it a leader.
 
 use headwater_base::NodeId;
 use headwater_protocol::metadata::MetadataRecord;

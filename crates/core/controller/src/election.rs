@@ -19,13 +19,14 @@ pub(crate) const MAX_PERIODIC_ELECTIONS: usize = 1_000;
 /// A change in a broker's availability that its registration does not reflect yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AvailabilityChange {
-    /// The broker can lead, although its registration is still fenced.
+    /// The broker is being unfenced, so it can be elected although its registration still shows it as fenced.
     Comes(NodeId),
     /// The broker leaves every ISR and loses its leaderships.
     Goes(NodeId),
     /// The broker loses its leaderships but has all its records. It stays in an ISR of which no other member is known to be alive.
     Unavailable(NodeId),
-    /// Like `Goes`, but the broker may have lost records, so it is not an eligible leader replica either.
+    /// The broker shut down uncleanly. It leaves the ISR as with `Goes`, but may have lost records, so it is not an eligible leader
+    /// replica either.
     Crashed(NodeId),
 }
 
@@ -81,7 +82,8 @@ impl Controller {
         })
     }
 
-    /// Appends the changes of the given partitions (sorted by topic) to `records`.
+    /// Appends to `records` the leader and ISR changes caused by a change in a broker's availability. The partitions in `places` must be
+    /// sorted by topic.
     pub(crate) fn leader_and_isr_updates(
         &self,
         places: &[(Uuid, PartitionIndex)],
@@ -145,7 +147,8 @@ impl Controller {
                 && self.is_alive_after(movement, *member)
                 && self.has_directory_online(partition, *member)
         });
-        // If the ISR is at or below its minimum, a leaving broker remains electable, through the ELR or as the last member.
+        // A broker that leaves an ISR at or below `min.insync.replicas` can still be elected: it becomes an eligible leader replica
+        // (ELR), or stays as the last ISR member.
         let remains_electable = partition.isr.len() <= rules.min_isr.unwrap_or(1);
         let leaves = |member: NodeId| match movement {
             AvailabilityChange::Goes(broker) | AvailabilityChange::Crashed(broker) if broker == member => {
@@ -157,7 +160,8 @@ impl Controller {
             _ => has_live_member && !self.is_alive_after(movement, member),
         };
         let isr: Vec<NodeId> = partition.isr.iter().copied().filter(|member| !leaves(*member)).collect();
-        // Eligible leader replicas can lead only if the ISR is empty, so fenced members become eligible too.
+        // Empty an ISR that is below its minimum and has no live member, because eligible leader replicas can lead only if the ISR is
+        // empty. Its fenced members become eligible too.
         let is_under_min_isr = rules.min_isr.is_some_and(|min_isr| isr.len() < min_isr);
         if is_under_min_isr && !isr.iter().any(|member| self.is_alive_after(movement, *member)) {
             return Vec::new();

@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use headwater_metadata::{Image, MetadataVersion, VersionRange};
 use headwater_protocol::metadata::MetadataRecord;
 
-/// The level of the quorum's protocol (KIP-853). It lives in control records of the log, not in the image.
+/// The name of the feature that versions the Raft protocol (KIP-853). Its level is stored in the log's control records, not in the
+/// metadata image.
 pub const KRAFT_VERSION: &str = "kraft.version";
 
 /// The feature that enables eligible leader replicas (KIP-966).

@@ -120,7 +120,7 @@ impl Controller {
         for (key, (operation, operand)) in &change.operations {
             let before = all.get(key).cloned();
             let after = operate(resource, key, (*operation, operand.as_deref()), before.as_deref())?;
-            // Kafka writes unchanged broker settings too, which makes the brokers reload secrets.
+            // Write records for unchanged broker settings too, as Kafka does, so that the brokers reload secrets.
             if before == after && resource.kind != ResourceType::BROKER {
                 continue;
             }

@@ -20,7 +20,7 @@ pub fn order_by_hash<T>(mut keys: Vec<T>, capacity: usize, hash: impl Fn(&T) -> 
     while keys.len() > buckets * 3 / 4 {
         buckets *= 2;
     }
-    // `HashMap.hash` spreads the upper bits.
+    // Sort by bucket index, folding in the upper 16 bits of the hash as Java's `HashMap.hash` does.
     keys.sort_by_key(|key| (hash(key) ^ (hash(key) >> 16)) as usize & (buckets - 1));
     keys
 }

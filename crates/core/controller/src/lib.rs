@@ -12,8 +12,8 @@
 //! Out of scope: the quorum, the log, connections, authorization and the wall clock. The caller supplies monotonic time and random
 //! numbers.
 //!
-//! One file per operation. A rule and its message come from the class that the file's header names; where we differ
-//! the header says so.
+//! Each controller operation has its own file. The file's module comment names the Apache Kafka class whose rules and error messages it
+//! follows, and lists any differences.
 
 mod activate;
 mod allocate_producer_ids;

@@ -27,7 +27,7 @@ impl Controller {
 }
 
 impl Bootstrap {
-    /// Removes the records of unsupported feature levels that the operator has waived.
+    /// Removes the bootstrap records of features that this version does not support and that the operator has agreed to give up.
     #[must_use]
     pub fn lowered(self, waivers: &Waivers) -> Self {
         let waived = |record: &MetadataRecord| {

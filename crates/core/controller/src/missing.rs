@@ -1,4 +1,5 @@
-//! Capabilities that a cluster relies on and this version lacks. A node that finds one does not start, unless the operator waives it.
+//! Detects features that the cluster uses but this version does not implement. A node that finds one refuses to start, unless the
+//! operator overrides the check.
 //!
 //! | found in the metadata | waived by | effect |
 //! |---|---|---|
@@ -116,7 +117,8 @@ pub fn advice(missing: &[Missing]) -> String {
     text
 }
 
-/// Like [`advice`] for a broker with remote controllers, where features have to be lowered through those controllers.
+/// The message for a broker that cannot join because it lacks features that the cluster uses. Unlike [`advice`], it shows how to
+/// downgrade them through the remote controllers.
 #[must_use]
 pub fn advice_for_cluster(missing: &[Missing]) -> String {
     let mut text = "This broker does not join, because it could not keep what the cluster relies on. Nothing was changed."

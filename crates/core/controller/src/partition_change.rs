@@ -11,8 +11,9 @@
 //! | any replica that has its log | [`Election::Unclean`] | yes |
 //! | a replica that has lost its log | [`Election::Unclean`] | all |
 //!
-//! Differs from Kafka: a replica that has lost its log is none of the first three, even if that leaves the ISR empty. A replica that
-//! a reassignment takes away is not eligible: it deletes its log, and could come back without one.
+//! Differs from Kafka: a replica that has lost its log is never elected as an ISR member, eligible leader replica or last known leader,
+//! even if that leaves the ISR empty. A replica that a reassignment removes is not eligible: it deletes its log, and could come back
+//! without one.
 
 use std::collections::BTreeMap;
 
@@ -212,7 +213,7 @@ impl<'a> PartitionChange<'a> {
         let stays = |replica: &&NodeId| !self.target_removing.contains(replica);
         let isr: Vec<NodeId> = self.target_isr.iter().filter(stays).copied().collect();
         let replicas: Vec<NodeId> = self.target_replicas.iter().filter(stays).copied().collect();
-        // A later reassignment may remove a replica that an earlier one is still adding. Kafka waits for it forever.
+        // Do not wait for an adding replica that a later reassignment is removing. Kafka waits for such a replica forever.
         let has_all = |wanted: &[NodeId]| wanted.iter().filter(stays).all(|replica| isr.contains(replica));
         let emptied = !self.target_removing.is_empty() && (isr.is_empty() || replicas.is_empty());
         let shrinks = self.target_adding.len() < self.target_removing.len();
@@ -247,7 +248,8 @@ impl<'a> PartitionChange<'a> {
         if *self.target_eligible != *self.partition.eligible_leader_replicas {
             record.eligible_leader_replicas = Some(ids(&self.target_eligible));
         }
-        // Without ELR, the last member stays in the ISR: no other replica has all records.
+        // Without eligible leader replicas (ELR), never empty the ISR: keep its last member, the only replica known to have all committed
+        // records.
         let keeps_last = self.target_isr.is_empty() && self.rules.min_isr.is_none() && self.lost.is_none();
         if record.isr.is_none() && !keeps_last && *self.target_isr != *self.partition.isr {
             record.isr = Some(ids(&self.target_isr));
@@ -289,8 +291,8 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// Records the last leader while the partition has no leader. If it has lost its log, or was never recorded, another replica that
-    /// had all committed records takes its place.
+    /// Records the last known leader of a leaderless partition. If that replica has lost its log, or none was recorded, records another
+    /// replica that had all committed records.
     fn set_last_known_leader(&self, record: &mut PartitionChangeRecord) {
         let known = &self.partition.last_known_elr;
         let leader =

@@ -251,7 +251,7 @@ mod tests {
                 assert_eq!(replicas[3], NodeId(3));
             }
         }
-        // A rack with only fenced brokers provides no leader.
+        // Rack `a` has only a fenced broker, so every partition's leader must come from rack `b`.
         let brokers = [broker(1, Some("a"), true), broker(2, Some("b"), false)];
         for seed in 0..20 {
             assert!(placed(5, 2, &brokers, seed).iter().all(|replicas| *replicas == [NodeId(2), NodeId(1)]));

@@ -12,7 +12,7 @@ pub fn parts(entity: &QuotaEntity) -> Vec<(&str, Option<&str>)> {
     order_by_hash(parts.collect(), 1, |(kind, _)| text_hash(kind))
 }
 
-/// `ClientQuotaEntity.hashCode`.
+/// The Java hash code of a quota entity (`ClientQuotaEntity.hashCode`).
 #[must_use]
 pub fn hash(entity: &QuotaEntity) -> u32 {
     let part =
@@ -20,7 +20,7 @@ pub fn hash(entity: &QuotaEntity) -> u32 {
     entity.iter().map(part).fold(31, u32::wrapping_add)
 }
 
-/// `ClientQuotaEntity.toString`.
+/// Formats a quota entity like Kafka's `ClientQuotaEntity.toString`.
 pub(crate) fn text(entity: &QuotaEntity) -> String {
     let parts: Vec<String> =
         parts(entity).iter().map(|(kind, name)| format!("{kind}={}", name.unwrap_or("null"))).collect();

@@ -4,7 +4,7 @@
 //! records into their logs. The brokers' logs are on other machines, so each counter is raised by a margin that the missing records
 //! cannot have used up. A coordinator's epoch is the leader epoch of its partition, and so is raised too.
 //!
-//! Leaders and ISRs stay as they are: the new controller treats them as it does after all nodes went down.
+//! Quorum recovery does not change partition leaders or ISRs. The new controller handles them as after a restart of the whole cluster.
 
 use std::collections::BTreeMap;
 
@@ -58,14 +58,15 @@ fn complete_replicas(partition: &Partition) -> Vec<NodeId> {
 /// The data that a node loses when it replaces its own metadata with that of a recovered quorum.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct RejoinLosses {
-    /// Partitions that a stale replica may lead, grouped by those replicas. The node then truncates the records that they lack.
+    /// Partitions in which a stale replica may become leader, grouped by the stale replicas. The rejoining node would then truncate the
+    /// records that those replicas lack.
     pub truncated: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
     /// Partitions that the recovered metadata does not assign to the node. The node renames their directories as stray.
     pub unassigned: Vec<TopicPartition>,
 }
 
-/// Compares the `own` metadata of `node` with the `recovered` ones. Only if those are from the moment of the recovery
-/// (`is_recovery_point`) do the epochs show which of the two is newer.
+/// Determines what `node` loses by rejoining a recovered quorum, by comparing its `own` metadata with the `recovered` metadata. Partition
+/// epochs show which is newer only if `recovered` is the state at the time of recovery (`is_recovery_point`).
 #[must_use]
 pub fn rejoin_losses(own: &Image, recovered: &Image, is_recovery_point: bool, node: NodeId) -> RejoinLosses {
     let mut losses = RejoinLosses::default();

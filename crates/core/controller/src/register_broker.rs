@@ -1,12 +1,13 @@
 //! BrokerRegistration, key 62 (`ClusterControlManager.registerBroker`, `ReplicationControlManager.handleBrokerShutdown`).
 //!
-//! A new incarnation is registered fenced, under a new epoch: the offset at which its records begin. Before that, in
-//! the same decision, the old incarnation leaves every leadership, and every ISR that has another live member (`election.rs`). So each start
-//! of a process leads to a new leader epoch wherever the broker led, whether it had been fenced or not.
-//! It stays an eligible leader replica only if it names the epoch of the old incarnation, which says that it has all its records.
+//! A restarted broker is registered as fenced, with the offset of the registration's first record as its new broker epoch. In the same
+//! operation, its previous incarnation first loses all leaderships and leaves every ISR that has another live member (`election.rs`). So
+//! each restart bumps the leader epoch wherever the broker led, whether or not it had been fenced. The broker stays an eligible leader
+//! replica only if it sends its previous broker epoch, which shows that it has lost no records.
 //!
-//! Differs from Kafka: a broker need not wait for the session of its old incarnation if that was allowed to shut down, if it runs in
-//! this very process, or if it has the listeners and a directory of the old one, whose connections are closed.
+//! Differs from Kafka: a restarted broker need not wait for its old incarnation's session to expire if the old incarnation completed a
+//! controlled shutdown, if the broker runs in the controller's process, or if it has the old incarnation's listeners and one of its
+//! directories and the old connections are closed.
 
 use std::collections::BTreeSet;
 
@@ -35,7 +36,7 @@ fn invalid(message: impl Into<String>) -> ApiError {
 #[derive(Clone, Debug)]
 pub struct RegisterRemoteBroker {
     pub request: BrokerRegistrationRequest,
-    /// The highest broker epoch among that broker's open connections to this controller.
+    /// The highest broker epoch among the registering broker's open connections to this controller.
     pub connected_epoch: Option<i64>,
 }
 
@@ -63,7 +64,8 @@ impl Controller {
         RegisterRemoteBroker { request, connected_epoch }: &RegisterRemoteBroker,
     ) -> Decision<(BrokerRegistrationResponse, Option<ApiError>)> {
         let is_restart = self.state.image.cluster.broker(NodeId(request.broker_id)).is_some_and(|old| {
-            // A broker in the controller's own process has no connection, so a missing connection does not show that it has exited.
+            // Treat a closed connection as a sign that the old incarnation exited only for a remote broker: one in the controller's own
+            // process never has a connection.
             old.id != self.config.node_id
                 && *connected_epoch != Some(old.epoch)
                 && takes_place_of(request, old)

@@ -45,7 +45,7 @@ pub enum Soft {
         /// The id of the broker that is no longer presumed dead.
         broker: NodeId,
     },
-    /// Partitions were created or deleted by clients with a quota.
+    /// Updates a client's controller mutation quota after it created or deleted partitions.
     PartitionsCounted {
         /// The user and client id that share the quota; each is empty if the quota does not depend on it.
         shared_by: (String, String),
@@ -56,7 +56,7 @@ pub enum Soft {
     },
 }
 
-/// The unreplicated state of a broker.
+/// The heartbeat state of a broker, which the active controller keeps in memory and does not write to the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Liveness {
     /// This controller has had a heartbeat from the current incarnation.
@@ -130,7 +130,7 @@ impl Sessions {
     /// Ends a broker's session. Returns the time of its last contact.
     fn end(&mut self, broker: NodeId, epoch: i64) -> Option<i64> {
         let heard_ms = self.contacts.remove(&(broker, epoch));
-        // Keep the liveness state if it may belong to a later incarnation.
+        // Reset the broker's liveness state only if it has no other session, which could belong to a later incarnation.
         if self.contacts.keys().all(|(other, _)| *other != broker) {
             self.brokers.insert(broker, UNHEARD);
         }
@@ -148,7 +148,7 @@ impl Sessions {
 
     pub(crate) fn next_expiry_ms(&self, timeout_ms: i64) -> Option<i64> {
         let oldest = self.contacts.values().chain(self.presumed_dead.values()).min();
-        // The first millisecond at which the session is expired.
+        // Add 1 ms, because a broker session expires only after its full timeout has passed.
         oldest.map(|heard| heard.saturating_add(timeout_ms).saturating_add(1))
     }
 

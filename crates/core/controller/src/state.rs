@@ -34,7 +34,7 @@ pub(crate) type IndexEntry = (NodeId, Uuid, PartitionIndex);
 pub(crate) struct State {
     /// The metadata after all applied records.
     pub(crate) image: Image,
-    /// Every member of every ISR.
+    /// An index of ISR membership by broker: one entry of broker, topic id and partition for each in-sync replica.
     pub(crate) in_sync: OrdSet<IndexEntry>,
     /// Every eligible leader replica.
     pub(crate) eligible: OrdSet<IndexEntry>,
@@ -155,12 +155,12 @@ impl Controller {
         &self.config
     }
 
-    /// The level of `kraft.version` has changed.
+    /// Updates the controller's finalized level of `kraft.version`.
     pub fn set_kraft_version(&mut self, level: i16) {
         self.config.kraft_version = level;
     }
 
-    /// The voters of the quorum have changed.
+    /// Updates the controller's list of quorum voters.
     pub fn set_voters(&mut self, voters: Vec<NodeId>) {
         self.voters = voters;
     }
@@ -212,7 +212,7 @@ impl Controller {
         self.state == theirs && self.before_transaction.is_some() == other.before_transaction.is_some()
     }
 
-    /// This controller is the active one from now on: every unfenced broker gets a whole session.
+    /// Called when this controller becomes active. Starts a session with the full timeout for every unfenced broker.
     pub fn begin_sessions(&mut self, now_ms: i64) {
         self.sessions = Sessions::begin(&self.state.image, self.planted, now_ms);
         self.mutations = MutationQuotas::default();

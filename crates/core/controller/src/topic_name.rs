@@ -1,9 +1,9 @@
 //! Which names a topic may have (`org.apache.kafka.common.internals.Topic`).
 
-/// The log of the quorum; no client can create it.
+/// The name of the KRaft metadata topic, which clients cannot create.
 pub const CLUSTER_METADATA: &str = "__cluster_metadata";
 
-/// Topics that coordinators write (`org.apache.kafka.common.internals.Topic`).
+/// The internal topics, which the coordinators write (`org.apache.kafka.common.internals.Topic`).
 pub(crate) const INTERNAL: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /// True for a topic that coordinators write and clients only read.
@@ -38,13 +38,14 @@ pub fn validate(name: &str) -> Result<(), String> {
     Err(format!("Topic name is invalid: {reason}"))
 }
 
-/// Metric names replace dots with underscores, so topic names that differ only in those characters collide.
+/// Whether the topic name contains a dot or an underscore. Metric names replace dots with underscores, so topic names that differ only in
+/// those characters collide.
 #[must_use]
 pub fn has_collision_chars(name: &str) -> bool {
     name.contains(['.', '_'])
 }
 
-/// Normalizes a name so that colliding names are equal.
+/// Normalizes the dots and underscores in a topic name, so that topics whose metric names collide compare equal.
 #[must_use]
 pub fn unify_collision_chars(name: &str) -> String {
     name.replace('.', "_")

@@ -1,6 +1,6 @@
 //! UnregisterController, key 94 (`ClusterControlManager.unregisterController`).
 //!
-//! The registration of a removed controller would otherwise limit feature upgrades to the levels that it supported.
+//! A removed controller must be unregistered, or its registration would limit feature upgrades to the levels that it supported.
 
 use headwater_base::{ErrorCode, NodeId};
 use headwater_protocol::messages::unregister_controller_request::UnregisterControllerRequest;

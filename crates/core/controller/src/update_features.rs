@@ -69,7 +69,7 @@ fn reason_not_supported(level: i16, who: &str, range: VersionRange) -> Option<St
     })
 }
 
-/// UpdateFeatures, and the version of the request, which decides how it is read.
+/// An UpdateFeatures request with its API version, which determines how the fields are interpreted.
 #[derive(Clone, Debug)]
 pub struct UpdateFeatures {
     pub request: UpdateFeaturesRequest,

@@ -1,4 +1,4 @@
-//! The inputs of a decision other than the state and the operation.
+//! The context in which a coordinator handles an operation: time, randomness, configuration and cluster metadata.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

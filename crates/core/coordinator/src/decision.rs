@@ -19,7 +19,8 @@ pub trait Operation<M: Machine>: Send + 'static {
     /// key are committed. With `None` the operation may access any key, and the response waits for all records.
     fn key(&self) -> Option<&str>;
 
-    /// Handles the request. Either this decision replies to the ticket, or the ticket is stored and a later decision does.
+    /// Handles the request. The returned [`Decision`] either contains the response, or stores the ticket (the request's handle) so that a
+    /// later operation can respond.
     fn decide(
         self,
         machine: &M,
@@ -93,10 +94,10 @@ pub struct TransactionalWrite {
 
 /// The outcome of an operation: records, responses, in-memory changes, events and effects.
 pub struct Decision<M: Machine> {
-    /// Records to append: as one batch, except for the `independent` ones.
+    /// The records to append. They form one atomic batch, except that the first `independent` records may be split across batches.
     pub records: Vec<M::Record>,
-    /// How many of the first records are valid without the ones after them, as tombstones of offsets are. The driver may end a batch
-    /// after any of these, so that their number is not limited by `max.message.bytes`.
+    /// The number of leading records that need not be written atomically with the rest, such as offset tombstones. A batch may end after
+    /// any of them, so `max.message.bytes` does not limit their number.
     pub independent: usize,
     /// The transaction that the records belong to, if any.
     pub transaction: Option<TransactionalWrite>,

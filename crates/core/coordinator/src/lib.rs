@@ -1,4 +1,4 @@
-//! The contract between a coordinator and its driver.
+//! The interface between a coordinator's state machine and its driver, the runtime that appends its records and sends its responses.
 //!
 //! A [`Machine`] is the state of one partition of an internal topic (`__consumer_offsets`). An [`Operation`] reads it without changing
 //! it and returns a [`Decision`]: records, replies, soft (in-memory) changes, events and effects. The driver
@@ -16,7 +16,7 @@
 //!
 //! Out of scope: log storage, threads, clocks and the concrete coordinators.
 //!
-//! The roles are those of `CoordinatorShard` and `CoordinatorResult` in Apache Kafka's `coordinator-common`.
+//! [`Machine`] and [`Decision`] correspond to `CoordinatorShard` and `CoordinatorResult` in Apache Kafka's `coordinator-common`.
 
 mod context;
 mod decision;

@@ -19,13 +19,13 @@ pub trait Machine: Default + Send + 'static {
     /// Work outside of the coordinator, which starts once the decision is committed.
     type Effect;
 
-    /// Key and value of a record; no value is a tombstone.
+    /// Encodes a record's key and value. The value of a tombstone is `None`.
     ///
     /// # Errors
     /// When a string is longer than the format can carry.
     fn encode(record: &Self::Record) -> Result<(Vec<u8>, Option<Vec<u8>>), EncodeError>;
 
-    /// Reads a record; `None` for kinds that are not this machine's, which stay in the log.
+    /// Decodes a record. Returns `None` for record types that this coordinator does not handle; those stay in the log.
     ///
     /// # Errors
     /// If the record is malformed.
@@ -51,11 +51,11 @@ pub trait Machine: Default + Send + 'static {
         None
     }
 
-    /// Handles the earliest deadline. Each deadline gets its own decision, so that a failed write does not block the others.
+    /// Handles the earliest expired timer. Timers are handled one at a time, so that a failed write for one does not block the others.
     fn expire(&self, _context: &Context<'_, Self::Config>) -> Decision<Self> {
         Decision::default()
     }
 
-    /// Reschedules the earliest deadline after its decision could not be written.
+    /// Reschedules the earliest timer after the records for its expiry could not be written.
     fn postpone(&mut self, _until_ms: i64) {}
 }

@@ -97,7 +97,7 @@ pub trait DiskFile: Send + Sync {
     }
     /// Fills `buf` starting at `position`. A short read happens only at the end of the file.
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
-    /// As [`DiskFile::read_at`], but without waiting for the disk: `None` where the page cache does not hold all of it.
+    /// Reads like [`DiskFile::read_at`], but without blocking on disk I/O. Returns `None` if the range is not entirely in the page cache.
     fn read_cached_at(&self, buf: &mut [u8], position: u64) -> io::Result<Option<usize>> {
         self.read_at(buf, position).map(Some)
     }
@@ -132,7 +132,7 @@ pub trait DiskFile: Send + Sync {
     }
 }
 
-/// Whether a look-up may wait for the disk.
+/// Whether a read may block on disk I/O.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadMode {
     /// The read may block on disk I/O.
@@ -164,7 +164,7 @@ pub fn read_whole(disk: &dyn Disk, path: &str, limit: u64) -> io::Result<Option<
     read_whole_in(disk, path, limit, ReadMode::MayWait)
 }
 
-/// As [`read_whole`], with the given [`ReadMode`].
+/// Reads a whole file like [`read_whole`]. The [`ReadMode`] determines whether the read may block on disk I/O.
 ///
 /// # Errors
 /// As [`read_whole`] and [`ReadMode::read_at`].

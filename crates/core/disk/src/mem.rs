@@ -35,7 +35,8 @@ pub enum FaultKind {
     Write,
     /// `sync_data` and `sync_dir`. A later sync never makes the changes of a failed sync durable.
     Sync,
-    /// `open`, with a mode that may create, `create_dir`, `rename`, `remove_file`, `remove_dir`, `truncate`, `allocate`.
+    /// Calls of `create_dir`, `rename`, `remove_file`, `remove_dir`, `truncate` and `allocate` fail, as does `open` in a mode that may
+    /// create the file.
     Change,
 }
 
@@ -129,7 +130,7 @@ impl MemDisk {
         self.lock().ignores_case = true;
     }
 
-    /// A copy of the disk as it is, pending operations included. Handles stay with the original.
+    /// An independent copy of the disk, including unsynced changes. Open file handles still refer to the original disk.
     pub fn fork(&self) -> Self {
         let mut state = self.lock().clone();
         state.life += 1;
@@ -178,8 +179,8 @@ impl MemDisk {
         self.lock().capacity = bytes;
     }
 
-    /// Sets what [`Disk::space`] returns from now on, as on a file system that other programs fill and empty. The free space is
-    /// never reported as more than the capacity leaves. Writes are limited by [`MemDisk::set_capacity`] alone.
+    /// Overrides the result of [`Disk::space`], to simulate other programs using the file system. Reported free space never exceeds the
+    /// unused capacity. Only [`MemDisk::set_capacity`] limits writes.
     pub fn report_space(&self, space: Space) {
         self.lock().reported_space = Some(space);
     }
@@ -221,7 +222,7 @@ impl MemDisk {
         }
     }
 
-    /// Bytes that all files take now, reserved ones included.
+    /// The total size of all files in bytes, including reserved space.
     pub fn used(&self) -> u64 {
         self.lock().used()
     }

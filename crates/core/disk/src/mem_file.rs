@@ -52,7 +52,7 @@ impl MemFile {
             let file = self.file(state)?;
             let growth = (position + data.len() as u64).saturating_sub(file.taken());
             match fault {
-                // A failed write stores half of its bytes.
+                // Simulate a partial write: store half of the bytes before returning the error.
                 Some(error) => {
                     if powered {
                         file.write(position as usize, &data[..data.len() / 2]);

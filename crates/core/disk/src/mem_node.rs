@@ -205,8 +205,8 @@ fn apply(names: &mut BTreeMap<String, NodeId>, op: DirOp) {
             names.remove(&name);
         }
         DirOp::Rename { to, node } => {
-            // There are no hard links, so remove any current name: a rename that survives when an earlier one is lost must leave one
-            // name.
+            // Remove the file's current name, whatever it is. There are no hard links, so a file must have one name even if a power loss
+            // dropped an earlier rename.
             names.retain(|_, other| *other != node);
             names.insert(to, node);
         }

@@ -1,7 +1,8 @@
-//! An upper bound of an expression's cost on one record. The evaluator cannot be interrupted, so the bound comes first.
+//! Computes an upper bound on the cost of evaluating a CEL expression on one record. The bound is checked before evaluation, which cannot
+//! be interrupted.
 //!
-//! The unit is one byte that is copied or compared. Macros multiply cost, and `+` and `map` multiply size, so each node has a
-//! bound of both.
+//! One cost unit is one byte copied or compared. CEL macros multiply the cost, and `+` and `map` multiply the value size, so both are
+//! bounded for each expression node.
 
 use cel::common::ast::{CallExpr, ComprehensionExpr, Expr, LiteralValue, operators};
 use cel::{IdedExpr, Value};
@@ -10,7 +11,7 @@ use crate::expression::entries;
 
 /// The cost limit of an expression per record: about a million evaluation steps, or 64 MiB copied or compared.
 const MAX_COST: u64 = 64 << 20;
-/// The cost of evaluating one node, and the size of a value apart from its content.
+/// The cost of evaluating one node of a filter expression. It is also the fixed overhead, in bytes, in each value's estimated size.
 const STEP: u64 = 64;
 /// A regular expression's cost per byte of text.
 const MATCH: u64 = 16;
@@ -23,7 +24,7 @@ pub(crate) struct Shape {
     items: u64,
     /// The size of a list's element or a map's key.
     element: u64,
-    /// The length of a string.
+    /// The estimated length of a string in the value, used to compute a filter's evaluation cost.
     text: u64,
 }
 

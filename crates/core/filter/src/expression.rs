@@ -147,12 +147,13 @@ fn object(members: impl Iterator<Item = (String, Value)>) -> Value {
     Value::Map(Map { map: Arc::new(members.map(|(name, value)| (name.into(), value)).collect()) })
 }
 
-/// Finds unknown names, which would silently match nothing, and compiles the patterns of `matches`.
+/// Validates a filter expression: finds unknown identifiers, which would silently match no record, and compiles the regexes passed to
+/// `matches`.
 struct Check<'a> {
     source: &'a SourceInfo,
     variables: BTreeSet<String>,
     patterns: BTreeMap<String, Regex>,
-    /// The variables of the enclosing macros.
+    /// The variables that enclosing CEL macros, such as `exists`, have bound at this point of the expression.
     locals: Vec<&'a str>,
 }
 
@@ -211,7 +212,8 @@ impl<'a> Check<'a> {
         let pattern = pattern.inner();
         let build =
             |unicode| RegexBuilder::new(pattern).unicode(unicode).size_limit(MAX_PATTERN_BYTES).build();
-        // `\d`, `\w`, `\s` and `\b` exist only for ASCII, as in RE2.
+        // If the pattern does not compile in Unicode mode, retry in ASCII mode: `\d`, `\w`, `\s` and `\b` are supported only for ASCII,
+        // as in RE2.
         let compiled = build(true).or_else(|_| build(false)).map_err(|error| {
             let text = error.to_string();
             let cause = text.lines().last().unwrap_or_default().trim_start_matches("error: ");

@@ -18,7 +18,7 @@
 //! **Invariants.** An expression that fails on a record, as on a missing field, does not match it. An expression is evaluated
 //! only if an upper bound of its cost on that record is within the limit (`cost.rs`).
 //!
-//! **It does not know** record formats: the caller converts Avro and the like to JSON.
+//! **Out of scope:** record formats. The caller converts Avro and other formats to JSON.
 
 mod cost;
 mod expression;
@@ -39,7 +39,8 @@ pub const MAX_LENGTH: usize = 2_000;
 pub enum Data<'a> {
     #[default]
     Null,
-    /// The record's own bytes. An expression sees a JSON object or array as such, other UTF-8 as a string, and the rest as bytes.
+    /// The undecoded bytes of a key or value. Filter expressions see a JSON object or array as structured data, other UTF-8 as a string,
+    /// and anything else as bytes.
     Raw(&'a [u8]),
     /// The key or value, decoded to JSON by the caller.
     Json(&'a str),
@@ -92,8 +93,8 @@ pub enum Filter {
 }
 
 impl Filter {
-    /// A text is an expression if it has one of the variables next to an operator, or a comparison between spaces. Quotes around
-    /// the whole text make it a phrase.
+    /// Parses a filter. The text is a CEL expression if it has a record variable next to an operator, or a comparison operator between
+    /// spaces. Quotes around the whole text make it a phrase search.
     pub fn parse(text: &str) -> Result<Self, FilterError> {
         if text.len() > MAX_LENGTH {
             let message = format!("The filter is longer than {MAX_LENGTH} bytes.");
@@ -112,7 +113,7 @@ impl Filter {
         }
     }
 
-    /// The texts that a match contains, for highlighting.
+    /// The search terms to highlight in a matching record.
     pub fn words(&self) -> Vec<String> {
         match self {
             Self::Words(words) => words.texts(),

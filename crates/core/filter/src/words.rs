@@ -71,7 +71,8 @@ impl Word {
     }
 }
 
-/// Quotes delimit a phrase only at the edges of words, so that `"origin":"EWR"` finds that piece of JSON.
+/// Splits a search into words and quoted phrases. Quotes delimit a phrase only at word boundaries, so that `"origin":"EWR"` finds that
+/// JSON fragment.
 fn split(text: &str) -> Vec<&str> {
     let (mut words, mut rest) = (Vec::new(), text.trim_start());
     while !rest.is_empty() {

@@ -10,8 +10,8 @@ use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 
 impl Shard {
-    /// Applies one record at its offset. `transaction` is the producer's id when the record is part of a transaction that
-    /// is open: its offsets wait for the transaction's end.
+    /// Applies one log record. `transaction` is the producer id if the record belongs to an open transaction, whose offset commits stay
+    /// pending until it ends.
     pub(crate) fn apply_record(&mut self, offset: Offset, transaction: Option<i64>, record: &GroupRecord) {
         match record {
             GroupRecord::Share(record) => self.apply_to_share_group(record),

@@ -41,7 +41,7 @@ pub struct JoinGroup {
     pub version: i16,
 }
 
-/// ConsumerGroupHeartbeat, after [`crate::consumer::check_heartbeat`].
+/// A ConsumerGroupHeartbeat request that [`crate::consumer::check_heartbeat`] has validated.
 #[derive(Clone, Debug)]
 pub struct ConsumerGroupHeartbeat {
     pub request: ConsumerGroupHeartbeatRequest,
@@ -57,7 +57,7 @@ pub struct CommitOffsets {
     pub version: i16,
 }
 
-/// OffsetFetch of one group.
+/// The part of an OffsetFetch request for one group.
 #[derive(Clone, Debug)]
 pub struct FetchOffsets {
     /// The request, with topic ids resolved to names.
@@ -66,7 +66,7 @@ pub struct FetchOffsets {
     pub stable: bool,
 }
 
-/// DescribeGroups, of one group.
+/// The part of a DescribeGroups request for one group.
 #[derive(Clone, Debug)]
 pub struct DescribeGroup {
     /// `group.id`.
@@ -75,14 +75,14 @@ pub struct DescribeGroup {
     pub version: i16,
 }
 
-/// ConsumerGroupDescribe, of one group.
+/// The part of a ConsumerGroupDescribe request for one group.
 #[derive(Clone, Debug)]
 pub struct DescribeConsumerGroup {
     /// `group.id`.
     pub group: String,
 }
 
-/// DeleteGroups, of one group.
+/// The part of a DeleteGroups request for one group.
 #[derive(Clone, Debug)]
 pub struct DeleteGroup {
     /// `group.id`.

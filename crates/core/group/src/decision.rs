@@ -10,7 +10,7 @@ use crate::state::streams::soft::SoftChange;
 use crate::state::{Refresh, Shard};
 use crate::timers::{Deadline, TimerKey};
 
-/// The inputs of a decision other than the state and the operation.
+/// The time, configuration and cluster metadata that are passed to each group operation.
 pub type Context<'a> = headwater_coordinator::Context<'a, GroupConfig>;
 
 /// The outcome of a group operation.
@@ -21,7 +21,7 @@ pub type Decision = headwater_coordinator::Decision<Shard>;
 pub enum Soft {
     /// Replaces the in-memory state of a classic group.
     Group(Arc<ClassicGroup>),
-    /// A change to a streams group.
+    /// A change to the in-memory state of the streams group with this id. It is not written to the log.
     Streams(Arc<str>, SoftChange),
     /// Sets or cancels a timer.
     Timer(TimerKey, Option<Deadline>),

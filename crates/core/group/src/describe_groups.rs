@@ -37,7 +37,7 @@ impl Shard {
             client_id: member.client_id.clone(),
             client_host: member.client_host.clone(),
             member_metadata: if stable { member.metadata(protocol).to_vec() } else { Vec::new() },
-            // The latest assignment, even during a rebalance.
+            // Report the member's latest assignment, even during a rebalance.
             member_assignment: member.assignment.clone(),
         };
         DescribedGroup {

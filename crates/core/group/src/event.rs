@@ -20,7 +20,7 @@ pub enum EventKind {
     Empty,
     /// The group changes its protocol.
     Migrated,
-    /// A static member came back, and the member that had its instance is fenced from now on.
+    /// A static member rejoined, which fences the previous member with the same instance id.
     Replaced,
 }
 
@@ -52,7 +52,7 @@ impl EventKind {
     }
 }
 
-/// The limits for which a member can be evicted.
+/// The timeout or size limit that caused a group member's eviction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Limit {
     /// The member's session timed out.

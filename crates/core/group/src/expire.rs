@@ -34,7 +34,7 @@ impl Shard {
             TimerKey::Join(_) => work.join_time_is_up(),
             TimerKey::Sync(_) => work.sync_time_is_up(),
             TimerKey::Member(_, member) => work.member_time_is_up(&Arc::clone(member)),
-            // These timers are left over from before the group was downgraded.
+            // Ignore consumer-protocol timers that are left over from before the group was downgraded to the classic protocol.
             TimerKey::Rebalance(..) | TimerKey::MemberJoin(..) | TimerKey::MemberSync(..) => {}
             TimerKey::DeletedTopics | TimerKey::ExpiredOffsets => {}
         }

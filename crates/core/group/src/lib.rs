@@ -14,7 +14,7 @@
 //! epochs never decrease; offsets change only through records; replaying the log reproduces the stored groups and offsets, and the full
 //! state of consumer groups.
 //!
-//! Slow work (resolving regular expressions) is an effect, whose result comes back as an operation.
+//! Slow work (resolving regular expressions) runs outside the coordinator as an effect, and its result is submitted as a new operation.
 //!
 //! Out of scope: log storage, connections, clocks and authorization. The caller supplies monotonic time for timers and wall-clock time
 //! for records.

@@ -1,4 +1,4 @@
-//! ListGroups (key 16): the groups of one shard. States and types are compared without case.
+//! ListGroups (key 16): lists the groups of one coordinator shard. The state and type filters are case-insensitive.
 
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::list_groups_response::ListedGroup;
@@ -33,12 +33,12 @@ impl Shard {
             filter.is_empty() || filter.iter().any(|wanted| wanted.trim().eq_ignore_ascii_case(name))
         };
         let of_type = |group: &Group| named(&request.types_filter, group.type_name());
-        // Kafka's hash table yields sequential names in descending order, and Kafka's tests rely on that.
+        // List groups in descending id order. Kafka's hash table yields sequential ids in that order, and Kafka's tests rely on it.
         let groups = self.groups.iter().rev().filter(|(_, group)| of_type(group));
         let groups = groups.map(|(id, group)| (id, group, group.state_name()));
         groups
             .filter(|(.., state)| {
-                // Kafka's filter matches `NotReady` only as `not_ready`.
+                // Also accept `not_ready` for the state `NotReady`, because Kafka's state filter matches only that spelling.
                 named(&request.states_filter, state)
                     || *state == "NotReady" && named(&request.states_filter, "not_ready")
             })

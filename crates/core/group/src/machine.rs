@@ -40,7 +40,8 @@ impl Machine for Shard {
     fn apply_soft(&mut self, soft: Soft) {
         match soft {
             Soft::Group(mut group) => {
-                // Keep the group's copy of its latest log record, which only applying a record may change.
+                // Carry over `stored`, the group's copy of its latest log record: only applying a record may change it, not an in-memory
+                // update.
                 let stored = self.classic(&group.id).and_then(|known| known.stored.clone());
                 Arc::make_mut(&mut group).stored = stored;
                 self.groups.insert(Arc::clone(&group.id), Group::Classic(group));
@@ -99,7 +100,8 @@ impl Machine for Shard {
             }
         }
         self.new_topics_version = context.image.provenance.offset.0;
-        // The node may have died between the deletion of a topic and that of its offsets.
+        // Clean up offsets of deleted topics immediately, because the node may have crashed after a topic was deleted but before its
+        // offsets were.
         timers.set(TimerKey::DeletedTopics, Some(Deadline::after(context.now_ms, 0)));
         let interval_ms = context.config.offsets_retention_check_interval_ms;
         timers.set(TimerKey::ExpiredOffsets, Some(Deadline::after(context.now_ms, interval_ms)));

@@ -1,4 +1,4 @@
-//! Deadlines of groups and members, as data.
+//! The timers of groups and members, stored as deadlines.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,7 +10,7 @@ pub enum TimerKey {
     Join(Arc<str>),
     /// The deadline for all members of a generation to send SyncGroup.
     Sync(Arc<str>),
-    /// The initialization of a share group's state may be requested again.
+    /// The timer after which an unfinished initialization of this share group's state may be retried.
     ShareInitialization(Arc<str>),
     /// A member's session timeout.
     Member(Arc<str>, Arc<str>),
@@ -111,7 +111,7 @@ impl Timers {
         }
     }
 
-    /// Postpones the earliest deadline and keeps its start time.
+    /// Reschedules the group timer that expires first to `until_ms`, without changing the time at which it was started.
     pub(crate) fn postpone_first(&mut self, until_ms: i64) {
         let Some((_, key)) = self.by_time.first().cloned() else { return };
         let Some(deadline) = self.get(&key).copied() else { return };

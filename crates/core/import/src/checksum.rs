@@ -27,7 +27,7 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
             add(1, text.as_bytes());
             strings.byte_offset()
         } else if rest.starts_with('"') {
-            // A string with half of a surrogate pair.
+            // The JSON string cannot be decoded (it has an unpaired surrogate), so add the remaining text to the checksum as raw bytes.
             add(2, rest.as_bytes());
             rest.len()
         } else {

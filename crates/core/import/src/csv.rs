@@ -7,11 +7,12 @@ pub(crate) struct Rows {
     parser: RowParser,
     /// The line on which the unfinished row starts.
     first_line: Option<u64>,
-    /// The next line is Excel's `sep=;`.
+    /// Whether to skip the next line because it is Excel's delimiter declaration, such as `sep=;`.
     skips_line: bool,
 }
 
-/// Whether a file begins with rows of the same number of cells. Logs often have `|` in each line, so that does not count.
+/// Whether the text looks like CSV: its first rows have the same number of cells. `|` is not accepted as the delimiter, because log files
+/// often have it in every line.
 pub(crate) fn is_table(text: &str) -> bool {
     let mut lines = text.split_inclusive(['\r', '\n']).skip_while(|line| line.trim().is_empty()).peekable();
     let Some(mut rows) = lines.peek().map(|first| Rows::new(first)).filter(|rows| rows.delimiter != b'|')

@@ -22,7 +22,7 @@ pub enum ErrorKind {
     UnclosedQuote,
     InvalidJson(String),
     InvalidExport(String),
-    /// An export has only the decoded JSON of a key or value.
+    /// An exported key or value has only decoded JSON and no raw bytes, so a schema is needed to encode it.
     SchemaNeeded,
     /// The JSON and the Base64 of an exported key, value or header disagree. Holds an excerpt of each.
     TwoReadings {
@@ -32,7 +32,7 @@ pub enum ErrorKind {
     },
     UnknownColumn(String),
     DuplicateColumn(String),
-    /// Several columns without a name have values, which would be members with the same name.
+    /// Several unnamed CSV columns contain values, which would produce duplicate JSON field names.
     UnnamedColumns,
     MissingKeyField(String),
     /// The key field occurs twice, with these values.

@@ -1,7 +1,7 @@
 //! Reads the console's JSON Lines downloads and the output of `consume --format json`.
 //!
-//! In both, a key or value is a string for text and JSON for decoded content. If the raw bytes cannot be derived from that field, a
-//! second field has them in Base64, and a third has a checksum of both. Only `consume` includes the topic.
+//! In both export formats, a key or value is a string for text and JSON for decoded content. If the raw bytes cannot be derived from that
+//! field, a second field has them in Base64, and a third has a checksum of both. Only `consume` includes the topic.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, RecordError};
@@ -49,7 +49,7 @@ struct Header<'a> {
     value_checksum: Option<String>,
 }
 
-/// Tells null from an absent member, which must not become a tombstone.
+/// Deserializes an explicit JSON null as `Some`, to distinguish it from an absent field, which must not be imported as a tombstone.
 fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de RawValue>, D::Error> {
     Deserialize::deserialize(deserializer).map(Some)
 }
@@ -123,8 +123,8 @@ impl Export {
         if self.held_bytes > MAX_DOWNLOAD_BYTES { Err(ErrorKind::DownloadTooLarge) } else { Ok(None) }
     }
 
-    /// The records that were held back, in the order of the offsets of each partition. The highest partition comes first, so that a
-    /// topic with too few partitions is noticed before anything is written.
+    /// Drains the buffered records of an export, sorted by offset within each partition. The highest partition comes first, so that a
+    /// target topic with too few partitions fails before anything is written.
     pub fn finish(&mut self) -> impl Iterator<Item = Record> {
         self.held.sort_by_key(|(offset, record)| (std::cmp::Reverse(record.partition), *offset));
         self.held.drain(..).map(|(_, record)| record)
@@ -153,7 +153,7 @@ impl Reader<'_> {
         schema: Option<&RegisteredSchema>,
         kind: fn(RecordError) -> ErrorKind,
     ) -> Result<Option<Vec<u8>>, ErrorKind> {
-        // A null may mean a tombstone, so it is never encoded.
+        // Never encode a JSON null with the schema, because it may represent a tombstone.
         let json = content.json.filter(|json| json.get() != "null");
         let is_string = json.is_some_and(|json| json.get().starts_with('"'));
         if let Some(json) = json.filter(|_| self.is_of_consume && !is_string && content.base64.is_none()) {
@@ -162,7 +162,8 @@ impl Reader<'_> {
         if let Some(schema) = schema
             && let Some(stored) = bytes_of(content.json, content.base64.as_deref())?
         {
-            // An unedited string can also be the hex digits of a record that was not decoded.
+            // Treat a JSON string as decoded content only if it was edited, because an unedited string can be the hex dump of an
+            // undecoded record.
             let is_decoded = |json: &&RawValue| {
                 !is_string || agrees(json, &stored, content.checksum.as_deref()) == Some(false)
             };

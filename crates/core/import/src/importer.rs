@@ -10,7 +10,8 @@ use crate::table::Table;
 use crate::text::Lines;
 use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Warning, csv, json};
 
-/// A piece of the input that becomes at most one record. It is encoded only on request, because a record can be much larger.
+/// A unit of input, such as a line or CSV row, that becomes at most one record. It is encoded lazily, because the record can be much
+/// larger than the input.
 enum Item {
     Text(String),
     Row { cells: Vec<String>, delimiter: u8 },
@@ -56,7 +57,7 @@ impl Importer {
         importer.lines.push(file, true);
         let text = importer.lines.rest().trim_start();
         importer.is_array = serde_json::from_str::<Vec<IgnoredAny>>(text).is_ok();
-        // A leading bracket does not prove that the file is JSON, because a log line can begin with one too.
+        // Try parsing the first values to detect JSON, because a log line can also begin with `[`.
         let mut first_values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>().take(2);
         let begins_with_object = text.strip_prefix('[').unwrap_or(text).trim_start().starts_with('{');
         let is_json = begins_with_object || text.starts_with('[') && first_values.all(|value| value.is_ok());
@@ -113,7 +114,7 @@ impl Importer {
 
     fn finish(&mut self) -> Result<(), Error> {
         self.rows.as_ref().map_or(Ok(()), csv::Rows::finish)?;
-        // Buffered JSON lines at the end of the input have an unclosed bracket, so they give an error and no value.
+        // Check only for an error: JSON that is still buffered at the end of the input has an unclosed bracket and cannot yield a value.
         self.values.finish()?;
         self.items.extend(self.export.finish().map(|record| (record.line, Item::Sorted(Box::new(record)))));
         Ok(())
@@ -152,7 +153,8 @@ impl Importer {
         Ok(())
     }
 
-    /// The elements of an array that is a list of records: the whole file, or any array where the schema describes an object.
+    /// Splits a JSON array into one record per element if the array is the whole file, the input is an export, or the schema expects an
+    /// object.
     fn records_in_array(&self, line: u64, value: &str) -> Option<Vec<(u64, String)>> {
         let expects_object =
             || self.options.value_schema.as_ref().is_some_and(|it| !it.codec.field_names().is_empty());

@@ -22,7 +22,8 @@ pub(crate) struct Values {
 impl Values {
     /// Adds an input line, and returns the JSON values that it completes.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Numbered, Error> {
-        // In JSON Lines, a line that lacks a closing brace is reported at the next one, and not only at the end of the input.
+        // Detect a missing closing brace when the next line starts a new object, so that the error is reported before the end of the
+        // input.
         let is_broken =
             self.depth > 0 && line.starts_with('{') && !self.text.trim_end().ends_with(['[', ',', ':']);
         if is_broken {
@@ -54,7 +55,7 @@ impl Values {
         let values: Result<Vec<&RawValue>, _> =
             serde_json::Deserializer::from_str(text.trim_end()).into_iter().collect();
         match values {
-            // `12 345` or `1-2` is a mistake, and not two records.
+            // Reject adjacent scalars such as `12 345` or `1-2` instead of importing them as two records.
             Ok(values) if values.len() > 1 && values.iter().any(|it| !it.get().starts_with(['{', '['])) => {
                 Err(ErrorKind::InvalidJson("text follows the end of the value".to_owned()).at(first_line))
             }
@@ -81,12 +82,12 @@ pub(crate) fn elements(line: u64, text: &str) -> Option<Numbered> {
     Some(numbered(line, text, &serde_json::from_str::<Vec<&RawValue>>(text).ok()?))
 }
 
-/// The content of a string, or else the JSON text. `None` for null.
+/// Converts a JSON value to text: a string is unquoted, and other values keep their JSON form. Returns `None` for null.
 pub(crate) fn text_of(json: &RawValue) -> Option<String> {
     serde_json::from_str(json.get()).unwrap_or_else(|_| Some(json.get().to_owned()))
 }
 
-/// The member of an object with this name, or else with this name in another case.
+/// Looks up the key field in a JSON object by exact name, falling back to a case-insensitive match.
 pub(crate) fn key_member<'a>(object: &'a str, name: &str) -> Result<&'a RawValue, ErrorKind> {
     let mut candidates = members(object);
     let has_exact = candidates.iter().any(|(other, _)| other == name);

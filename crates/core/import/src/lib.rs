@@ -2,10 +2,10 @@
 //!
 //! The caller pushes bytes into an [`Importer`] and takes records from it, so the input can be an endless pipe.
 //!
-//! **Invariants.** The records do not depend on how the bytes are split. Input with two readings is refused or reported in a
-//! warning. Memory holds the pushed bytes and one row or JSON value, except that a download is kept until it can be sorted.
+//! **Invariants.** The records do not depend on how the input is split into chunks. Ambiguous input is rejected or reported in a warning.
+//! Memory holds the pushed bytes and one row or JSON value, except that a console export is buffered until it can be sorted.
 //!
-//! **It does not know** topics, producers or the registry: the caller passes the schemas.
+//! **Out of scope:** topics, producers and the schema registry. The caller passes the schemas.
 
 mod checksum;
 mod csv;
@@ -40,7 +40,7 @@ pub struct Record {
     pub line: u64,
     pub key: Option<Vec<u8>>,
     pub value: Option<Vec<u8>>,
-    /// Only an export has headers, partitions and timestamps.
+    /// The record's headers. Like the partition and timestamp, they are set only when the input is an export.
     pub headers: Vec<(String, Option<Vec<u8>>)>,
     pub partition: Option<i32>,
     pub timestamp: Option<i64>,

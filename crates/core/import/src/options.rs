@@ -18,7 +18,7 @@ pub enum Format {
 
 #[derive(Clone, Debug)]
 pub enum KeySource {
-    /// A column, or a member of a JSON object.
+    /// The record key is taken from the CSV column or JSON field with this name.
     Field(String),
     /// The key is the text before this separator. The input is then read line by line.
     Separator(String),
@@ -65,7 +65,7 @@ pub struct RegisteredSchema {
 }
 
 impl RegisteredSchema {
-    /// The key or value for a JSON text, with the schema id in front.
+    /// Encodes JSON text as a record key or value with this schema, prefixed with the schema id.
     pub fn encode(&self, json: &str) -> Result<Vec<u8>, RecordError> {
         let mut bytes = self.codec.prefix(self.id);
         self.codec.from_json(json, &mut bytes).map(|()| bytes)

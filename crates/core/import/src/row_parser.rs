@@ -37,7 +37,7 @@ pub enum RowState {
 }
 
 impl RowParser {
-    /// `delimiter` must be ASCII.
+    /// Creates a CSV row parser. Panics if `delimiter` is not ASCII.
     pub fn new(delimiter: u8, max_bytes: usize) -> Self {
         assert!(delimiter.is_ascii(), "the delimiter would split characters");
         let reader = ReaderBuilder::new().delimiter(delimiter).build();

@@ -44,7 +44,8 @@ impl Table {
         } else if names.iter().any(|name| name.parse().is_ok_and(f64::is_finite)) {
             warnings.add(line, Warning::NumberInHeader);
         }
-        // Spreadsheets write semicolons where the comma is the decimal separator, and tabs in every locale.
+        // Infer the decimal separator from the delimiter: spreadsheets use semicolons in locales with a decimal comma, whereas tabs occur
+        // in every locale.
         let by_delimiter =
             if delimiter == b',' { DecimalSeparator::AssumedPoint } else { DecimalSeparator::Unknown };
         let may_assume_point = options.decimal_separator.is_none() && !matches!(delimiter, b',' | b';');
@@ -52,7 +53,7 @@ impl Table {
         let mut table = Self { names, skipped, key_column, encoder: None, may_assume_point, separator };
         let Some(schema) = &options.value_schema else { return table.check_unique().map(|()| table) };
         let mut rows = schema.codec.rows(&table.names);
-        // The key's column need not be a field of the value schema, so retry without it.
+        // If the columns do not match the value schema, retry without the key column, which need not be a field of that schema.
         if let (Err(_), Some(column)) = (&rows, key_column) {
             table.names[column].clear();
             table.skipped.push(column);

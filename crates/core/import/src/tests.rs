@@ -174,7 +174,7 @@ fn a_download_is_sorted_and_the_output_of_consume_is_not() {
         [line(1, r#""topic":"t","valueBase64":"YQ==""#), line(0, r#""topic":"t","value":{"n":1}"#)].concat();
     assert!(read(Options::default(), &consumed)[1].ends_with("select its schema"));
     assert_eq!(read(typed(), &consumed), ["- a", r#"- #{"n":1}"#, "1 OtherSchemaId"]);
-    // The bytes are the schema id and `{ }`.
+    // The Base64 value decodes to the schema id prefix followed by `{ }`.
     for (json, value) in [("{}", "- #{ }"), (r#"{"n":2}"#, r#"- #{"n":2}"#)] {
         assert_eq!(
             read(typed(), line(0, &format!(r#""value":{json},"value_base64":"AAAAAAF7IH0=""#))),
@@ -236,7 +236,7 @@ fn an_edit_beside_base64_is_applied_or_refused() {
         read(Options { format: Some(Format::Export), value_schema, ..Options::default() }, line).join("|")
     };
     let base64 = r#""valueBase64":"AAAAAAF7Im4iOjEuMH0=""#;
-    // Export files contain this checksum, so its algorithm must not change.
+    // Pin the checksum's value: export files contain such checksums, so the algorithm must not change.
     assert_eq!(checksum(r#"{"n":1.0}"#, BYTES), "WDtJyyYZUArC");
     let members = format!(r#"{base64},"valueChecksum":"WDtJyyYZUArC""#);
     assert_eq!(import(r#"{ "\u006e": 1 }"#, &members, None), r#"- #{"n":1.0}"#);
@@ -260,7 +260,7 @@ fn a_key_field_with_two_values_is_refused() {
     for object in [r#"{"City":1,"City":2}"#, r#"{"city":1,"CITY":2}"#] {
         assert_eq!(read(keyed(), object), ["line 1: the key field occurs twice, as 1 and as 2"]);
     }
-    // Without a schema, the value is stored as it is written.
+    // Without a schema, the JSON value is stored verbatim, including duplicate fields.
     let object = r#"{"city":1,"City":2,"n":3,"n":4}"#;
     assert_eq!(read(keyed(), object), [format!("2 {object}")]);
 }

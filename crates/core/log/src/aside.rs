@@ -71,8 +71,8 @@ pub(crate) fn keep_file(
     Ok(SetAside { bytes, ..aside })
 }
 
-/// Copies a region of a file durably. `None` when it holds only zeros. Zeros at its end are dropped as padding, unless the region
-/// is committed batches.
+/// Durably copies a region of a segment to a backup (set-aside) file. Returns `None` if the region is all zeros. Trailing zeros are
+/// dropped as padding, unless the region holds committed batches.
 pub(crate) fn keep_bytes(
     disk: &dyn Disk,
     dir: &str,
@@ -92,7 +92,7 @@ pub(crate) fn keep_bytes(
             Ok(Some(aside))
         }
         Err(source) => {
-            // A partial copy is useless. If its removal fails, the next startup reports it.
+            // Delete the partial copy. If the deletion fails, the next startup reports the file.
             let _ = disk.remove_file(&aside.file);
             Err(LogError::io(&aside.file)(source))
         }
@@ -127,7 +127,7 @@ fn copy(disk: &dyn Disk, file: &Arc<dyn DiskFile>, region: Range<u64>, to: &SetA
     Ok(end)
 }
 
-/// Returns the set-aside files among `names`, oldest first, and deletes expired ones.
+/// Finds the files among `names` that preserve data removed from the log. Deletes the expired ones and returns the rest, oldest first.
 pub(crate) fn find<'a>(
     disk: &dyn Disk,
     dir: &str,

@@ -13,7 +13,7 @@ pub struct Damage {
     pub file: String,
     /// The damaged bytes. Empty, and at the end of the file, if the batches are missing.
     pub bytes: Range<u64>,
-    /// The offsets between the valid batch before and the valid batch after. Empty if the bytes cannot have held a record.
+    /// The offsets lost between the valid batches on either side of the damage. Empty if the damaged bytes cannot have held a record.
     pub offsets: Range<Offset>,
     /// The first verification check that the damaged bytes failed.
     pub cause: String,

@@ -1,4 +1,4 @@
-//! Which leader epoch starts at which offset (`LeaderEpochFileCache`).
+//! The leader epoch cache, which maps each leader epoch to its start offset (`LeaderEpochFileCache`).
 
 use std::sync::Arc;
 
@@ -56,7 +56,7 @@ impl LeaderEpochs {
         true
     }
 
-    /// Notes that a batch in the middle of the log has `epoch`, unless that contradicts an entry.
+    /// Records the leader epoch of a batch in the middle of the log, unless it conflicts with an existing cache entry.
     pub(crate) fn insert(&mut self, epoch: LeaderEpoch, start_offset: Offset) {
         let slot = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
         let previous = self.entries[..slot].last();

@@ -102,7 +102,7 @@ impl LogError {
     }
 }
 
-/// `ENOMEM`, `ENFILE` and `EMFILE`, for which there are no stable kinds.
+/// The error numbers `ENOMEM`, `ENFILE` and `EMFILE`, which have no stable `io::ErrorKind`.
 const EXHAUSTED: [i32; 3] = [12, 23, 24];
 
 /// Whether the process or the system had no descriptor or no memory left for an operation.

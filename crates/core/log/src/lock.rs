@@ -4,7 +4,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
 
 use crate::disk::Disk;
 
-/// Locks `mutex`. A simulated disk runs one thread at a time, so it must let the holder continue.
+/// Locks `mutex`. On contention with a simulated disk, which runs one thread at a time, yields so that the lock holder can continue.
 pub(crate) fn lock<'a, T>(mutex: &'a Mutex<T>, disk: &dyn Disk) -> MutexGuard<'a, T> {
     let mut again = false;
     loop {

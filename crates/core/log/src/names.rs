@@ -5,9 +5,9 @@ use headwater_base::{Offset, PartitionIndex, TopicPartition};
 /// The kind of data in a file that preserves bytes removed from a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AsideKind {
-    /// Bytes that were not known to be committed, such as what a recovery cut off.
+    /// The file holds data that was removed from the log and was not known to be committed, such as a tail truncated during recovery.
     Uncommitted,
-    /// Records that a follower truncated below its high watermark.
+    /// The file preserves committed records: those that a follower truncated below its high watermark.
     Committed,
 }
 
@@ -80,12 +80,13 @@ pub fn stage_suffix(stage: Stage) -> &'static str {
     STAGES.iter().find(|(of, _)| *of == stage).map_or("", |(_, suffix)| suffix)
 }
 
-/// File of epochs in a partition's directory.
+/// The name of the leader epoch checkpoint file in a partition directory.
 pub const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
 /// The file in a partition directory with the offset below which compaction may have left gaps. Kafka has no such file and ignores it.
 pub const COMPACTED: &str = "headwater-compacted";
-/// The file that lists a log's segments. Its `.cleaned` suffix makes Apache Kafka and releases without manifests delete it when they
-/// open the log, before it can become stale. The name has the maximum offset, so it invalidates no `.swap` file.
+/// The name of the manifest file, which lists a log's segments. The `.cleaned` suffix makes Apache Kafka and older releases delete it
+/// when they open the log, so it cannot become stale. Recovery discards `.swap` files from a `.cleaned` file's offset on, so the name
+/// uses the maximum offset.
 pub const MANIFEST: &str = "09223372036854775807.snapshot.cleaned";
 /// The name prefix of set-aside files, which preserve data that recovery removed from a log. The names have no suffix that Headwater or
 /// Kafka loads at startup, and no dot, because Kafka parses digits before a dot as a segment's base offset.
@@ -104,7 +105,7 @@ pub const HIGH_WATERMARK_CHECKPOINT: &str = "replication-offset-checkpoint";
 pub const CLEANER_OFFSET_CHECKPOINT: &str = "cleaner-offset-checkpoint";
 /// The clean shutdown marker, per log directory.
 pub const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
-/// Identity of a log directory.
+/// The name of the file that identifies a log directory's cluster and node.
 pub const META_PROPERTIES: &str = "meta.properties";
 /// The file whose lock says that a process uses the directory.
 pub const LOCK: &str = ".lock";
@@ -134,7 +135,8 @@ pub fn parse_file_name(name: &str) -> Option<(Offset, FileKind, Stage)> {
     Some((Offset(digits.parse().ok()?), kind, stage))
 }
 
-/// `headwater-aside-00000000000000000042-1766337600000`: batches from offset 42 on, set aside at that time in milliseconds.
+/// The name of a file that preserves batches removed from a log, with their first offset and the removal time in milliseconds:
+/// `headwater-aside-00000000000000000042-1766337600000`.
 #[must_use]
 pub fn set_aside_name(kind: AsideKind, offset: Offset, at_ms: i64) -> String {
     format!("{}{:020}-{at_ms}", kind.prefix(), offset.0)

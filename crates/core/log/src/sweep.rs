@@ -137,7 +137,7 @@ impl PartitionDirectory<'_> {
 
     fn finish_swaps(&mut self, swaps: &BTreeMap<Offset, Offset>) -> Result<(), LogError> {
         let Some(first) = swaps.keys().next().copied() else {
-            // Any remaining `.swap` files are indexes whose `.log` already has its final name.
+            // Only finish the renames: any remaining `.swap` files are indexes whose `.log` already has its final name.
             return self.rename_swaps();
         };
         // The previous process may have been killed before it synced the `.swap` names. Without this sync, a power loss could undo
@@ -149,7 +149,8 @@ impl PartitionDirectory<'_> {
             Some((offset, _, Stage::Final)) => offset >= first && offset < end,
             _ => false,
         })?;
-        // A power loss must not restore an old segment next to its replacement.
+        // Sync the deletions before renaming the `.swap` files, so that a power loss cannot restore an old segment next to its
+        // replacement.
         self.disk.sync_dir(self.dir).map_err(LogError::io(self.dir))?;
         self.rename_swaps()
     }

@@ -53,7 +53,7 @@ pub struct ServerAuthError(pub String);
 pub struct Exchange(State);
 
 enum State {
-    /// The client sends nothing more, and does not verify the server.
+    /// The state of a SASL PLAIN exchange: the client sends no further message, and does not verify the server.
     Plain,
     Bearer,
     ScramFirst {

@@ -57,10 +57,10 @@ fn texts(claim: &Value) -> Option<Vec<&str>> {
 /// Why a token's groups cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnknownGroups {
-    /// The user may have no groups, or the client may have requested a token without them.
+    /// The token has no groups claim: either the user has no groups, or the client requested a token without them.
     Missing,
     WrongType,
-    /// The token refers to another source for the claim. Entra ID does that for a user with many groups.
+    /// The token refers to an external source for its groups claim, as Entra ID does for a user with many groups.
     Distributed,
 }
 

@@ -74,7 +74,7 @@ impl AclsImage {
         name: &'n str,
     ) -> impl Iterator<Item = &'a AclBinding> {
         let by_name = self.by_pattern.get(&(resource_type, PatternType::Prefixed));
-        // The upper bound of the patterns that remain to be searched.
+        // Search the sorted ACL prefixes backwards; `bound` is the upper bound of those not yet visited.
         let mut bound = Some(Bound::Included(name));
         let next = move || {
             loop {
@@ -84,7 +84,8 @@ impl AclsImage {
                     bound = Some(Bound::Excluded(pattern));
                     return Some(found);
                 }
-                // Any remaining match is also a prefix of this pattern, so skip to the common prefix.
+                // This ACL pattern does not match the resource name. Skip to their common prefix, because any remaining match must be a
+                // prefix of both.
                 bound = common_start(name, pattern).map(Bound::Included);
             }
         };

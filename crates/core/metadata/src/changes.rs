@@ -79,7 +79,8 @@ impl Changes {
     pub fn local(&self, broker: NodeId, base: &Image, next: &Image) -> LocalChanges {
         let mut local = LocalChanges::default();
         for topic in self.deleted_topics.values() {
-            // Use the base image's topic: the delta may have changed it before deleting it.
+            // Look up the deleted topic's replicas in the previous image, because the delta may have changed the topic before deleting
+            // it.
             let Some(topic) = base.topics.by_id(topic.id) else { continue };
             for (index, partition) in topic.partitions() {
                 if partition.replicas.contains(&broker) {

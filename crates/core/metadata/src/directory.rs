@@ -21,7 +21,7 @@ pub fn is_online(directory: Uuid, online: &[Uuid]) -> bool {
     match directory {
         UNASSIGNED | MIGRATING => true,
         LOST => false,
-        // A broker that registered no log directories predates directory ids.
+        // Treat every directory as online if the broker registered none, because such a broker predates directory ids.
         _ => online.is_empty() || online.binary_search(&directory).is_ok(),
     }
 }

@@ -65,7 +65,7 @@ pub enum ReplayError {
     /// A record names another broker epoch than the registered one.
     #[error("{record}: broker {broker} is registered with epoch {registered}, not {epoch}")]
     BrokerEpoch {
-        /// Type of the record.
+        /// The type of the metadata record that could not be replayed.
         record: &'static str,
         /// The broker id.
         broker: NodeId,
@@ -80,7 +80,7 @@ pub enum ReplayError {
     /// A metadata transaction record in a place where it is not allowed.
     #[error("{record}: {why}")]
     Transaction {
-        /// Type of the record.
+        /// The type name of the misplaced metadata transaction record.
         record: &'static str,
         /// The reason why the transaction record is not allowed.
         why: &'static str,

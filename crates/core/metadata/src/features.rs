@@ -66,7 +66,7 @@ impl FeaturesImage {
     }
 
     pub(crate) fn records(&self, out: &mut Vec<MetadataRecord>) {
-        // `metadata.version` comes first, because it determines how the other records are read.
+        // Write `metadata.version` first, because it determines how the other records are read.
         let version = self.metadata_version.map(|version| (MetadataVersion::FEATURE, version.0));
         let others = self.levels.iter().map(|(name, level)| (name.as_str(), *level));
         for (name, feature_level) in version.into_iter().chain(others) {

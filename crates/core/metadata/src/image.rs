@@ -46,7 +46,7 @@ pub struct Image {
     pub configs: ConfigsImage,
     /// Client quotas.
     pub quotas: QuotasImage,
-    /// The first producer id that no block holds yet; `None` before the first block.
+    /// The first producer id that has not been allocated to a broker; `None` before the first producer id block is allocated.
     pub next_producer_id: Option<i64>,
     /// Access control entries.
     pub acls: AclsImage,
@@ -70,7 +70,7 @@ impl Image {
         self.same_content(&Image::default())
     }
 
-    /// Replays one record. `provenance` is not touched: the caller knows the offset.
+    /// Applies one metadata record to the image. The caller, which knows the record's offset, must update `provenance`.
     ///
     /// # Errors
     /// If the record contradicts the image or is a transaction marker. The image is then unchanged.
@@ -105,7 +105,7 @@ impl Image {
             R::RemoveUserScramCredential(r) => self.scram.remove(r, changes)?,
             R::DelegationToken(r) => self.tokens.set(r, changes),
             R::RemoveDelegationToken(r) => self.tokens.remove(r, changes),
-            // Idle controllers write NoOp records, and clusters migrated from ZooKeeper have ZkMigrationState records.
+            // Ignore NoOp records, which idle controllers write, and ZkMigrationState records, which remain from a ZooKeeper migration.
             R::NoOp(_) | R::ZkMigrationState(_) => {}
             R::BeginTransaction(_) => return Err(transaction("BeginTransactionRecord")),
             R::EndTransaction(_) => return Err(transaction("EndTransactionRecord")),

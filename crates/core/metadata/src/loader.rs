@@ -1,4 +1,5 @@
-//! Deltas over the log, with metadata transactions (KIP-868, `org.apache.kafka.image.loader.MetadataBatchLoader`).
+//! Builds metadata deltas from the metadata log, and handles metadata transactions (KIP-868,
+//! `org.apache.kafka.image.loader.MetadataBatchLoader`).
 //!
 //! | state | begin | end | abort | other record |
 //! |---|---|---|---|---|
@@ -16,7 +17,7 @@ use crate::records::MetadataRecord;
 /// An image to publish.
 #[derive(Clone, Debug)]
 pub struct Loaded {
-    /// The previous image.
+    /// The metadata image before the newly loaded records were applied.
     pub base: Image,
     /// The new image.
     pub image: Image,
@@ -96,7 +97,7 @@ impl Loader {
         Ok(published)
     }
 
-    /// Publishes what was loaded, unless a transaction is open.
+    /// Returns the metadata loaded so far, for publishing; `None` while a metadata transaction is open.
     #[must_use]
     pub fn publish(&mut self) -> Option<Loaded> {
         if self.in_transaction { None } else { self.flush() }

@@ -6,7 +6,7 @@ use crate::directory;
 use crate::error::ReplayError;
 use crate::records::{PartitionChangeRecord, PartitionRecord};
 
-/// In a PartitionChangeRecord: the leader stays.
+/// The value of a PartitionChangeRecord's leader field that leaves the leader unchanged.
 pub const NO_LEADER_CHANGE: i32 = -2;
 
 /// Whether a partition's leader was chosen without the ISR and still has to reconcile (KIP-704).
@@ -78,7 +78,8 @@ pub(crate) fn ids(nodes: &[NodeId]) -> Vec<i32> {
     nodes.iter().map(|node| node.0).collect()
 }
 
-/// Before KIP-858, a record's directory list is empty or all `MIGRATING`.
+/// The log directory id of each replica. A record from before KIP-858, whose list is empty or all `MIGRATING`, yields `MIGRATING` for
+/// every replica.
 fn directories_or_migrating(directories: &[Uuid], replicas: usize) -> Box<[Uuid]> {
     if directories.iter().all(|directory| *directory == directory::MIGRATING) {
         vec![directory::MIGRATING; replicas].into_boxed_slice()

@@ -8,7 +8,7 @@ use crate::records::MetadataRecord;
 pub struct MetadataVersion(pub i16);
 
 impl MetadataVersion {
-    /// Name of the feature.
+    /// The feature name under which the metadata version is finalized.
     pub const FEATURE: &'static str = "metadata.version";
     /// 3.3-IV3, the oldest level whose records can be read.
     pub const OLDEST_READABLE: MetadataVersion = MetadataVersion(7);

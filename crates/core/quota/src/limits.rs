@@ -1,6 +1,6 @@
 //! Resolves the quota that applies to a client (`ClientQuotaManager.DefaultQuotaCallback`).
 //!
-//! The first entity of this list that has a quota of the kind decides:
+//! For each quota type, the first matching entity in this table that has such a quota applies:
 //!
 //! | user | client id | quota shared by |
 //! | its own entity | its own, then the default one | all connections of the user with this client id |
@@ -72,7 +72,7 @@ fn quota(quotas: &QuotasImage, kind: QuotaKind, user: Part<'_>, client_id: Part<
     let named =
         parts.into_iter().filter_map(|(kind, part)| Some((kind.to_owned(), part?.map(str::to_owned))));
     let entity: QuotaEntity = named.collect();
-    // Kafka's controller accepts NaN as a quota, and its brokers throttle no client for it.
+    // Ignore NaN and non-positive quotas. Kafka's controller accepts NaN, and its brokers do not throttle for it.
     Some(quotas.of(&entity)?.get(kind.key())?.0).filter(|value| *value > 0.0)
 }
 
@@ -80,7 +80,7 @@ fn quota(quotas: &QuotasImage, kind: QuotaKind, user: Part<'_>, client_id: Part<
 #[must_use]
 pub fn limit(quotas: &QuotasImage, kind: QuotaKind, user: &str, client_id: &str) -> Option<Limit> {
     let of = |user: Part<'_>, client_id: Part<'_>| quota(quotas, kind, user, client_id);
-    // An empty name matches no entity, not even the default one.
+    // An empty user name or client id matches no quota entity, not even the default one.
     let default = Some(None);
     let (own_user, own_client) = (Some(Some(user)), Some(Some(client_id)));
     let with_client = |user: Part<'_>| of(user, own_client).or_else(|| of(user, default));
@@ -119,7 +119,7 @@ mod tests {
 
     const DEFAULT: &str = "<default>";
 
-    /// Quotas by user and client id; `""` leaves a part out.
+    /// Builds produce quotas from (user, client id, limit) tuples. An empty user or client id is omitted from the quota entity.
     fn image(quotas: &[(&str, &str, f64)]) -> QuotasImage {
         let mut image = Image::default();
         for (user, client_id, value) in quotas {

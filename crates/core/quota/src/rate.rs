@@ -23,7 +23,7 @@ impl Windows {
         u64::try_from(self.length.as_millis()).unwrap_or(u64::MAX).max(1)
     }
 
-    /// The total length of all windows.
+    /// The total duration of all quota sample windows.
     #[must_use]
     pub fn total(self) -> Duration {
         self.length.saturating_mul(self.count)
@@ -77,7 +77,7 @@ impl Rate {
             return Duration::ZERO;
         }
         let wait_ms = (rate - limit) / limit * self.measured_ms(windows, now_ms);
-        // Kafka's throttle times are 32-bit integers.
+        // Cap the throttle time at `i32::MAX` milliseconds, because the Kafka protocol field is a 32-bit integer.
         Duration::from_millis(wait_ms.min(f64::from(i32::MAX)).round() as u64)
     }
 
@@ -162,7 +162,7 @@ mod tests {
             let length = Duration::from_secs(1 + random.below(3));
             let windows = Windows { count: 2 + random.below(20) as u32, length };
             let limit = 1e3 * (1 + random.below(100_000)) as f64;
-            // Each request is at most a fifth of the allowed burst.
+            // Limit each simulated request to a fifth of the quota's allowed burst.
             let most = windows.burst(limit) / 5.0;
             let total_ms = windows.total().as_millis() as u64;
             let (mut rate, mut now_ms, mut sum) = (Rate::default(), 1_000_000, 0.0);

@@ -1,7 +1,7 @@
 //! Control records of the metadata log: what the quorum itself writes between the application's records.
 //!
-//! Their key is the record type, their value a message of its own version. kraft.version 0 and 1 both write version 0
-//! of [`LeaderChangeMessage`], as Apache Kafka 4.3 does.
+//! A control record's key holds its type, and its value is a separately versioned message. [`LeaderChangeMessage`] is written in version
+//! 0 under both `kraft.version` 0 and 1, as in Apache Kafka 4.3.
 
 use std::fmt;
 
@@ -35,7 +35,7 @@ pub enum ControlRecord {
         /// The voters that voted for the leader.
         granting_voters: Vec<NodeId>,
     },
-    /// A checkpoint begins.
+    /// The first record of a metadata snapshot file.
     SnapshotHeader {
         /// The timestamp of the last log record that the snapshot covers, in milliseconds.
         last_contained_log_timestamp_ms: i64,
@@ -79,7 +79,8 @@ impl From<DecodeError> for ControlError {
     }
 }
 
-/// The batch with which a leader begins its epoch; `quorum` is written where the log lacks it (KIP-853).
+/// Builds the LeaderChange control batch that starts a leader epoch. `quorum` adds `kraft.version` and the voter set if the log lacks
+/// them (KIP-853).
 pub(crate) fn begin_epoch_batch(
     now_ms: i64,
     leader_id: NodeId,
@@ -102,7 +103,7 @@ pub(crate) fn begin_epoch_batch(
     batch.build()
 }
 
-/// The batch that changes the voters, and with them perhaps `kraft.version` (KIP-853).
+/// Builds the control batch that changes the voter set and, optionally, `kraft.version` (KIP-853).
 pub(crate) fn voters_batch(now_ms: i64, version: Option<KRaftVersion>, voters: &VoterSet) -> Vec<u8> {
     let mut batch = BatchBuilder::new(BatchOptions { control: true, ..BatchOptions::default() });
     match version {
@@ -112,7 +113,7 @@ pub(crate) fn voters_batch(now_ms: i64, version: Option<KRaftVersion>, voters: &
     batch.build()
 }
 
-/// Adds the header of a checkpoint, for kraft.version 1 with the quorum, and returns the number of records.
+/// Appends a snapshot's header record and, for `kraft.version` 1, the version and voters records. Returns the number of records.
 pub(crate) fn append_snapshot_header(
     batch: &mut BatchBuilder,
     now_ms: i64,
@@ -176,7 +177,7 @@ fn decode(key: &[u8], value: &[u8]) -> Result<ControlRecord, ControlError> {
     let mut r = Reader::new(value);
     Ok(match ControlType::from_key(key) {
         Some(ControlType::LeaderChange) => {
-            // Later versions add fields to the voters; the message's own version says how to read it.
+            // Decode the LeaderChange message with the version stored in it, because later versions add fields to the voters.
             let message = LeaderChangeMessage::decode(&mut r, version_of(value)?)?;
             let ids = |voters: Vec<leader_change_message::Voter>| {
                 voters.iter().map(|v| NodeId(v.voter_id)).collect()

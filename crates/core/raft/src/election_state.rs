@@ -1,9 +1,9 @@
 //! `quorum-state`: the file in which a replica remembers its epoch, its vote and the leader it knows
 //! (`QuorumStateData`, `FileQuorumStateStore`).
 //!
-//! Data version 0 belongs to kraft.version 0 and has three more fields, which Kafka writes and never reads; version 1
-//! belongs to kraft.version 1 and knows the directory that was voted for. A replica that loses this file may vote twice
-//! in one epoch, so it is replaced atomically and synced before anything that depends on it happens.
+//! Data version 0 is used with `kraft.version` 0 and has three extra fields that Kafka writes but never reads. Version 1 is used with
+//! `kraft.version` 1 and adds the voted candidate's directory id. A replica that loses this file may vote twice in one epoch, so the file
+//! is replaced atomically and synced before any action that depends on it.
 
 use std::fmt::Write as _;
 
@@ -50,7 +50,7 @@ impl ElectionState {
         let mut text = String::new();
         text.push('{');
         if version == KRaftVersion::V0 {
-            // Kafka leaves the cluster id empty too.
+            // Write an empty cluster id, as Kafka does.
             text.push_str("\"clusterId\":\"\",");
         }
         // Writing into a String cannot fail.

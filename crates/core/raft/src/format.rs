@@ -16,7 +16,7 @@ pub const META_PROPERTIES_FILE_NAME: &str = "meta.properties";
 /// The format parameters shared by all directories of a node.
 #[derive(Clone, Debug)]
 pub struct Format<'a> {
-    /// `cluster.id`, a UUID in base64 by custom.
+    /// The `cluster.id` for `meta.properties`; by convention a base64-encoded UUID.
     pub cluster_id: &'a str,
     /// `node.id`.
     pub node_id: NodeId,

@@ -1,6 +1,7 @@
 //! The voters and `kraft.version` by offset (`VoterSetHistory`, `KRaftControlRecordStateMachine`).
 //!
-//! A change takes effect as soon as it is appended, so truncation must undo it. A snapshot stores the values at its end offset.
+//! A change of the voter set or `kraft.version` takes effect as soon as it is appended, so log truncation must undo it. A snapshot stores
+//! both as of its end offset.
 
 use headwater_base::Offset;
 use headwater_records::BatchView;
@@ -14,13 +15,13 @@ use crate::voters::{KRaftVersion, VoterSet};
 pub struct Membership {
     /// The finalized `kraft.version`.
     pub kraft_version: KRaftVersion,
-    /// The static voters at level 0, otherwise the voters from the log.
+    /// The quorum's voters: the statically configured ones with `kraft.version` 0, otherwise those in the metadata log.
     pub voters: VoterSet,
 }
 
 #[derive(Clone, Debug)]
 pub struct VoterHistory {
-    /// Each entry applies to logs that end at or after its offset. Ascending, and never empty.
+    /// The voter sets, each with the log end offset from which it applies. Sorted by offset, and never empty.
     entries: Vec<(Offset, Membership)>,
 }
 
@@ -36,7 +37,7 @@ impl VoterHistory {
         Self { entries: vec![(Offset::ZERO, first)] }
     }
 
-    /// A snapshot that ends at `end_offset` takes the place of the log.
+    /// Resets the voter history when a snapshot that ends at `end_offset` replaces the log.
     ///
     /// # Errors
     /// If the snapshot's `kraft.version` is unknown. The history is then unchanged.
@@ -94,8 +95,8 @@ impl VoterHistory {
         &self.entries[self.entries.len() - 1].1
     }
 
-    /// The end offset of the batch with the latest change. 0 for static voters and for those of the checkpoint at offset 0, which is
-    /// never replicated.
+    /// The end offset of the batch that last changed the voter set. It is 0 for static voters, and for voters from the bootstrap
+    /// checkpoint at offset 0, which is never replicated.
     pub(crate) fn changed_at(&self) -> Offset {
         self.entries[self.entries.len() - 1].0
     }

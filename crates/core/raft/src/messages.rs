@@ -83,7 +83,7 @@ pub(crate) fn only<T>(list: &[T]) -> Option<&T> {
     }
 }
 
-/// Each message has a type of its own for a listener's name, host and port: copies a list of one type to another.
+/// Converts a list of listeners between message types, each of which has its own struct for name, host and port.
 macro_rules! listeners {
     ($from:expr => $to:ident) => {
         $from
@@ -94,7 +94,7 @@ macro_rules! listeners {
 }
 pub(crate) use listeners;
 
-/// The metadata partition of a Vote, BeginQuorumEpoch or EndQuorumEpoch, if the message names nothing else.
+/// The metadata partition's entry in a Vote, BeginQuorumEpoch or EndQuorumEpoch message; `None` unless it is the only partition.
 macro_rules! the_partition {
     ($message:expr) => {
         $crate::messages::only(&$message.topics)

@@ -6,12 +6,12 @@
 
 /// A fetcher is idle after this many empty Fetch responses.
 const IDLE_AFTER_ROUNDS: u32 = 10;
-/// An idle fetch's wait is the configured wait, multiplied by the broker count divided by this number.
+/// Scales the maximum wait of an idle replica fetch with the cluster size: configured wait × broker count / this constant.
 const BROKERS_PER_WAIT: usize = 4;
 const MAX_IDLE_WAIT_MS: i32 = 5_000;
-/// The minimum number of idle fetches within a replication timeout.
+/// An idle follower's fetch wait is capped so that it fetches at least this many times per replication timeout.
 const WAITS_PER_TIMEOUT: i64 = 6;
-/// The wait between two parts of a repair.
+/// The fetch wait in milliseconds while a corrupt log range is being refetched in several parts.
 const REPAIR_WAIT_MS: i32 = 50;
 
 /// The outcome of a fetch.
@@ -19,13 +19,13 @@ const REPAIR_WAIT_MS: i32 = 50;
 pub enum Round {
     /// The leader reported no change.
     Empty,
-    /// A damaged range was fetched.
+    /// The fetch retrieved batches to repair a corrupt range of the local log.
     Repair,
-    /// Any other response, or none.
+    /// The fetch was neither empty nor a log repair, or it got no response.
     Other,
 }
 
-/// The recent outcomes of one fetcher.
+/// The state that determines a replica fetcher's maximum wait time: the number of empty fetches, and whether it is repairing a log.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct FetchWait {
     empty_rounds: u32,

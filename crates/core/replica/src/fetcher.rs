@@ -45,7 +45,7 @@ pub struct Fetcher {
     followed: BTreeMap<TopicIdPartition, (LeaderEpoch, State)>,
     /// The number of errors that the leader returned for each partition in the current epoch.
     errors: BTreeMap<TopicIdPartition, u32>,
-    /// The last request was abandoned, so the next one must not wait for records.
+    /// Whether the next Fetch must return without waiting for records, because the previous request was abandoned.
     is_hurried: bool,
     session: FetchSession,
     /// `replica.fetch.backoff.ms`.
@@ -87,7 +87,8 @@ impl Fetcher {
         left_ms.map_or(configured_ms, |left_ms| left_ms.min(configured_ms))
     }
 
-    /// Abandons the in-flight request. Only a request that may wait for records is abandoned, so at least every second one completes.
+    /// Abandons the in-flight long-polling Fetch. The next Fetch does not wait for records and is never abandoned, so the follower still
+    /// makes progress.
     pub fn given_up(&mut self) {
         self.session.unanswered();
         self.is_hurried = true;

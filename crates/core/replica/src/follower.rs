@@ -5,7 +5,7 @@ use headwater_base::{LeaderEpoch, Offset};
 /// The end of a log or of a leader epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogEnd {
-    /// The end offset, exclusive.
+    /// The exclusive end offset of the records in `epoch`.
     pub offset: Offset,
     /// The leader epoch of the last batch before `offset`.
     pub epoch: LeaderEpoch,
@@ -14,13 +14,14 @@ pub struct LogEnd {
 /// The offset to which a diverged follower truncates. `diverging` is the leader's end of the last epoch that both may have; `local` is
 /// the follower's largest epoch up to that one, with its end offset.
 ///
-/// The high watermark is never used for this, because a follower's lags the leader's (KIP-101).
+/// The truncation offset is never derived from the high watermark, because a follower's high watermark lags the leader's (KIP-101).
 #[must_use]
 pub fn truncation_offset(local: Option<LogEnd>, diverging: LogEnd) -> Offset {
     match local {
         // Both logs have this epoch, so they match up to the lower of their end offsets.
         Some(local) if local.epoch == diverging.epoch => local.offset.min(diverging.offset),
-        // The leader never had the follower's later epochs. The next fetch checks where this epoch ends on the leader.
+        // Truncate to the end of the follower's older epoch, because the leader never had the follower's later epochs. The next fetch
+        // checks where the older epoch ends on the leader.
         Some(local) => local.offset,
         None => diverging.offset,
     }

@@ -156,7 +156,7 @@ impl Leader {
         Some(Proposal { number, isr, partition_epoch: self.registration.partition_epoch })
     }
 
-    /// Handles the response to a proposal; see the table in the module docs.
+    /// Handles the controller's AlterPartition response to the proposed ISR change `number`. The module documentation lists the outcomes.
     pub fn answered(&mut self, number: u64, answer: AlterPartitionResult) -> Verdict {
         if self.pending.as_ref().is_none_or(|pending| pending.number != number) {
             return Verdict::Settled;
@@ -171,7 +171,7 @@ impl Leader {
                 self.pending = None;
                 Verdict::Settled
             }
-            // Only these errors guarantee that no controller has applied the change or ever will.
+            // Discard the pending ISR change. Only these two errors guarantee that no controller has applied it or ever will.
             AlterPartitionResult::Refused(
                 ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica,
             ) => {

@@ -129,7 +129,8 @@ impl Leader {
         self.planted = bug;
     }
 
-    /// Updates the leader's log end offset. Records below `held` may be committed: they are synced or, in memory mode, appended.
+    /// Updates the leader's log end offset. The high watermark may advance up to `held`: the synced offset, or the appended offset if
+    /// acknowledgements do not wait for the disk.
     pub fn appended(&mut self, end_offset: Offset, held: Offset) {
         assert!(held <= end_offset, "held beyond the log's end");
         (self.end_offset, self.held) = (self.end_offset.max(end_offset), self.held.max(held));
@@ -147,7 +148,8 @@ impl Leader {
         if end_offset >= self.end_offset {
             follower.caught_up_ms = follower.caught_up_ms.max(now_ms);
         } else if follower.end_offset.is_some() && end_offset >= then {
-            // The follower has reached the leader's log end as of its previous fetch.
+            // The follower has reached the offset at which the leader's log ended during its previous fetch, so it counts as caught up at
+            // that time.
             follower.caught_up_ms = follower.caught_up_ms.max(fetched_ms);
         }
         follower.end_offset = Some(end_offset);
@@ -189,7 +191,8 @@ impl Leader {
         self.registration = registration;
     }
 
-    /// Until its next fetch, a replica neither joins the ISR nor holds the high watermark back: its log directory may have failed.
+    /// Clears a follower's fetch progress, because its log directory may have failed. Until its next fetch, it neither joins the ISR nor
+    /// holds back the high watermark.
     pub(crate) fn forget_progress(&mut self, node: NodeId) {
         planted!(self.planted, RejoinsWithoutFetch, return);
         if let Some(follower) = self.followers.get_mut(&node) {

@@ -1,8 +1,9 @@
-//! Whether the leader also has the records that a follower holds above its own high watermark.
+//! Verifies that a follower's records above its own high watermark also exist on the leader.
 //!
-//! Normally the leader says where the logs diverge (KIP-101). A leader that copied a compacted log cannot: it takes the first
-//! remaining batch of an epoch for the start of that epoch, and misses a divergence before it. That includes its current epoch, if it has
-//! moved the log to another directory. So the follower appends nothing, and keeps its high watermark, until a fetched batch decides.
+//! Normally the leader reports where the logs diverge (KIP-101). A leader that replicated a compacted log treats an epoch's first
+//! remaining batch as the epoch's start, and so misses an earlier divergence. This also affects its current epoch if it moved the log to
+//! another directory. The follower therefore neither appends nor advances its high watermark until a fetched batch shows whether the logs
+//! match.
 //!
 //! | first batch of a response without divergence | conclusion |
 //! |---|---|
@@ -10,8 +11,9 @@
 //! | starts after the offset that was fetched | the leader has compacted that offset: fetch again from the high watermark |
 //! | any other, or none | fetch the follower's last offset, to see whether the leader has it |
 //!
-//! Fetching again drops records, which an in-sync replica must not do. The follower is not in sync in that case: compaction keeps the
-//! last batch of the range that it cleans, so a gap at the follower's end means that a later record is committed.
+//! Refetching from the high watermark truncates records, which an in-sync replica must not do. But the follower is then already out of
+//! sync: compaction keeps the last batch of the range that it cleans, so a gap at the follower's log end means that a later record is
+//! committed.
 
 use headwater_base::{LeaderEpoch, Offset, PlantedBug, planted};
 
@@ -28,12 +30,12 @@ pub struct Tail {
     pub is_compacted: bool,
 }
 
-/// A fetch response that reports no divergence.
+/// The data from a Fetch response without a diverging epoch, from which a follower decides whether its log matches the leader's.
 #[derive(Clone, Copy, Debug)]
 pub struct Evidence {
-    /// The fetch offset: the follower's log end, or the offset before it after [`Proof::Probe`].
+    /// The fetch offset: the follower's log end offset, or its last record's offset when it checks for divergence ([`Proof::Probe`]).
     pub from: Offset,
-    /// Base offset and epoch of the first batch.
+    /// The base offset and leader epoch of the first batch in the leader's Fetch response.
     pub first_batch: Option<(Offset, LeaderEpoch)>,
     /// The current leader epoch.
     pub leader_epoch: LeaderEpoch,
@@ -84,7 +86,7 @@ impl Tail {
 mod tests {
     use super::*;
 
-    /// The follower has offsets 0 to 9 of epoch 1, of which 4 are committed, and follows in epoch 5.
+    /// Test fixture: a follower's log with offsets 0 to 9 from leader epoch 1 and high watermark 4. The current leader epoch is 5.
     const TAIL: Tail = Tail {
         end: LogEnd { offset: Offset(10), epoch: LeaderEpoch(1) },
         high_watermark: Offset(4),

@@ -29,8 +29,9 @@ impl Leader {
 
     /// Advances the high watermark to the smallest log end offset in the maximal ISR; true if it moved.
     ///
-    /// Below `min.insync.replicas` it does not move, or a consumer could read what the next leader lacks. A replica that has caught up
-    /// and may join the ISR also counts, or it could never reach the high watermark. `brokers` are the eligible ones, with their epochs.
+    /// While the ISR is below `min.insync.replicas` the high watermark does not advance, or a consumer could read records that the next
+    /// leader lacks. A caught-up replica that may join the ISR also limits it, or that replica could never reach it. `brokers` lists the
+    /// ISR-eligible brokers with their epochs.
     pub fn advance(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> bool {
         planted!(
             self.planted,

@@ -1,4 +1,4 @@
-//! The identifier of a schema that is the same in every registry.
+//! Schema GUIDs: content hashes that identify a schema the same way in every registry.
 
 use md5::{Digest, Md5};
 

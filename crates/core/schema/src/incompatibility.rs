@@ -2,8 +2,8 @@
 
 use crate::limits::{Budget, Exhausted, MAX_INCOMPATIBILITIES};
 
-/// Marks the place of the reading schema's role ("new" or "old") in a sentence. Users' text enters sentences only
-/// through `Quoted`, which escapes control characters, so it cannot contain a marker.
+/// The variable for the reader schema's role ("new" or "old") in a message. User text cannot contain it, because `Quoted` escapes
+/// control characters.
 pub(crate) const READER: &str = "\u{1}";
 /// The variable for the writer schema's role ("new" or "old") in a message.
 pub(crate) const WRITER: &str = "\u{2}";
@@ -48,7 +48,8 @@ impl Incompatibility {
         with_roles(&self.remedy, reader, writer)
     }
 
-    /// An entry of `messages` in a registry's response. As with Confluent, it only resembles JSON.
+    /// Formats this incompatibility for the `messages` array of a registry response. Like Confluent's, the text resembles JSON but is not
+    /// valid JSON.
     pub fn message(&self, reader: &str, writer: &str) -> String {
         let place = if self.path.is_empty() { String::new() } else { format!(" (at path '{}')", self.path) };
         format!(
@@ -64,7 +65,7 @@ fn with_roles(sentence: &str, reader: &str, writer: &str) -> String {
     sentence.replace(READER, reader).replace(WRITER, writer)
 }
 
-/// A comparison that cannot be finished must not pass as compatible.
+/// Reports a comparison that exceeded its work limit as an incompatibility, so that it cannot pass as compatible.
 impl From<Exhausted> for Incompatibility {
     fn from(_: Exhausted) -> Self {
         Self::new(

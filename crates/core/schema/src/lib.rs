@@ -7,8 +7,8 @@
 //! the recordings. Parsing a stored text gives the same text. Every call ends within the [`limits`] on any input, on
 //! a stack of 2 MiB.
 //!
-//! **It does not know** subjects, versions, ids or compatibility levels, and it loads nothing: a reference, `$ref` or
-//! import is resolved only from the [`Dependency`] texts that the caller passes.
+//! **Out of scope:** subjects, versions, ids and compatibility levels. The crate loads nothing: a reference, `$ref` or import is resolved
+//! only from the [`Dependency`] texts that the caller passes.
 
 mod avro;
 pub mod binary;

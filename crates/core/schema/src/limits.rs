@@ -13,7 +13,7 @@ pub const MAX_INCOMPATIBILITIES: usize = 100;
 /// A record may have this many values for each of its bytes, plus [`RECORD_BASE_VALUES`]. A `null` or an empty record
 /// takes no bytes, so a few bytes could otherwise describe billions of values.
 pub const RECORD_VALUES_PER_BYTE: usize = 32;
-/// The values that a record may have whatever its size.
+/// The number of values allowed in any record, in addition to the allowance per byte.
 pub const RECORD_BASE_VALUES: usize = 1024;
 /// The longest JSON text of a record that is parsed, and the longest record that is encoded from JSON or printed from
 /// Protobuf. Validating a binary record needs no memory, and has no such limit.
@@ -27,13 +27,13 @@ pub(crate) const MAX_FIELD_NUMBER: i32 = (1 << 29) - 1;
 /// The most steps for one record, where alternatives have to be tried: validation against a JSON Schema, and the
 /// choice of the branches of Avro unions.
 pub const MAX_RECORD_STEPS: usize = 32_000_000;
-/// The most steps of one comparison or validation. A step is about one pair of types or one map lookup.
+/// The work limit of one schema comparison or validation, in steps. A step is roughly one comparison of two types or one map lookup.
 pub(crate) const MAX_STEPS: usize = 4_000_000;
 /// The most bytes of fully qualified names that parsing builds. Every short name repeats its namespace, so this
 /// is not bounded by the size of the text.
 pub(crate) const MAX_NAME_BYTES: usize = 32 << 20;
 
-/// A [`Budget`] has run out.
+/// The error when an operation exceeds the step or recursion limit of its [`Budget`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Exhausted;
 
@@ -45,7 +45,7 @@ impl From<Exhausted> for SchemaError {
     }
 }
 
-/// The remaining work and recursion depth of a walk over a graph, which its size alone does not bound.
+/// The remaining steps and recursion depth for a traversal of a schema graph, whose cost is not bounded by the graph's size.
 #[derive(Debug)]
 pub(crate) struct Budget {
     remaining: usize,
@@ -76,7 +76,7 @@ impl Budget {
         self.spend(1 + bytes / 32)
     }
 
-    /// Spends one step to go one level down. After an error the walk ends, so it needs no [`Self::ascend`].
+    /// Spends one step and enters one recursion level. An error aborts the traversal, so it needs no matching [`Self::ascend`].
     pub fn descend(&mut self) -> Result<(), Exhausted> {
         self.depth += 1;
         if self.depth > MAX_DEPTH + 1 { Err(Exhausted) } else { self.spend(1) }

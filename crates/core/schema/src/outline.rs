@@ -1,9 +1,10 @@
-//! A schema as a table of fields with an example record, for people. Each type's own part is in its module `outline`.
+//! A human-readable summary of a schema: a table of its fields and an example record. Each schema type implements it in its own `outline`
+//! module.
 
 use crate::value::Value;
 
 const MAX_FIELDS: usize = 1_000;
-/// A named type is expanded wherever it is used, so a small schema can have a huge outline.
+/// The work limit for building a schema's outline. A named type is expanded at every use, so a small schema can have a huge outline.
 const MAX_STEPS: usize = 10_000;
 const MAX_DEPTH: usize = 32;
 /// The length at which a text of a field is cut.
@@ -31,7 +32,7 @@ pub struct OutlineField {
     pub doc: Option<String>,
 }
 
-/// Collects the fields while a schema is walked. The walk returns examples.
+/// Collects a schema's fields during a traversal, in which each visited type returns its example value.
 #[derive(Default)]
 pub(crate) struct Outliner {
     fields: Vec<OutlineField>,
@@ -58,7 +59,7 @@ impl Outliner {
         example
     }
 
-    /// Adds a field, and then those that `walk` finds in it.
+    /// Adds a field to the schema outline, followed by the nested fields that `walk` adds.
     pub fn field(
         &mut self,
         name: &str,
@@ -84,7 +85,7 @@ impl Outliner {
     }
 }
 
-/// Whether a value of the schema is small enough to be repeated in the example.
+/// Whether a JSON value from the schema is short enough to copy into the generated example record.
 pub(crate) fn is_short(value: &&Value) -> bool {
     value.to_string().len() <= MAX_TEXT_BYTES
 }
@@ -97,7 +98,7 @@ pub(crate) fn zero() -> Value {
 mod tests {
     use crate::{Schema, SchemaType};
 
-    /// The fields as lines, after checking that the example is a valid record.
+    /// Builds a schema's outline, asserts that its example record is valid, and returns one line of text per field.
     fn outline(kind: SchemaType, text: &str) -> Vec<String> {
         let schema = Schema::parse(kind, text, &[]).expect("valid");
         let outline = schema.outline().expect("an outline");

@@ -11,7 +11,7 @@ use crate::value::{Object, Value};
 /// The attribute that has the tags in Avro and JSON Schema.
 const ATTRIBUTE: &str = "confluent:tags";
 
-/// `entityType` in the REST API.
+/// Whether a schema tag applies to a record type or to a field (`entityType` in the REST API).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EntityType {
     /// An Avro record, a JSON object or a Protobuf message.
@@ -48,7 +48,8 @@ pub(crate) struct Entity<'a> {
     pub entity_type: EntityType,
     /// The path under which the record's or field's tags are listed; `None` if they are not listed.
     pub path: Option<&'a str>,
-    /// Other paths by which these tags can be edited, unless they are the `path` of another record or field.
+    /// Alternative paths that address this schema record or field in a tag edit. An alias does not apply if it is the `path` of another
+    /// record or field.
     pub aliases: &'a [&'a str],
     pub tags: Vec<String>,
 }

@@ -57,7 +57,7 @@ pub enum Step {
     Continue(Vec<u8>),
     /// Authentication succeeded.
     Complete {
-        /// The last message of the server.
+        /// The server's final SASL message to the client; may be empty.
         answer: Vec<u8>,
         /// The client's identity.
         client: Authenticated,
@@ -66,7 +66,7 @@ pub enum Step {
 
 /// The maximum number of characters of client-supplied text in a log line.
 const MAX_LETTERS_LOGGED: usize = 128;
-/// Precedes a user name that has no credential for the mechanism.
+/// The text that precedes the user name in a logged authentication failure if that user has no credential for the SASL mechanism.
 const UNKNOWN_USER: &str = "unknown user";
 
 /// The reason why authentication failed.

@@ -138,7 +138,7 @@ struct ClientFirst<'a> {
     authorized: &'a str,
     user: &'a str,
     nonce: &'a str,
-    /// The user is a delegation token's id.
+    /// Whether the client authenticates with a delegation token, whose id is then the SCRAM user name.
     by_token: bool,
     /// `client-first-message-bare`: the message without its GS2 header.
     bare: &'a str,
@@ -179,7 +179,7 @@ fn printable(text: &str) -> Option<&str> {
     (!text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic())).then_some(text)
 }
 
-/// A user's name, in which `=` only begins `=2C` or `=3D`.
+/// Validates a SCRAM user name, in which `=` may only start the escapes `=2C` and `=3D`.
 pub(crate) fn name(text: &str) -> Option<&str> {
     let escaped = text.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
     (is_value(text) && escaped).then_some(text)

@@ -24,7 +24,7 @@ impl fmt::Display for SharePartitionKey {
 impl FromStr for SharePartitionKey {
     type Err = ErrorCode;
 
-    /// A group id may contain colons, so the text is split from its end.
+    /// Parses `group:topicId:partition`, splitting from the right because a group id may contain colons.
     fn from_str(text: &str) -> Result<Self, ErrorCode> {
         let parse = || {
             let (rest, partition) = text.rsplit_once(':')?;

@@ -13,7 +13,7 @@
 //! - Back-off, ordering, delivery times and dead letters only choose which offsets are acquired, and when. They add nothing to the
 //!   protocol or to the stored format.
 //!
-//! What it does not know: logs, record formats, connections, clocks, and the members of a group (`headwater_group` has those).
+//! Out of scope: logs, record formats, connections, clocks, and group membership, which is in `headwater_group`.
 
 mod error;
 mod key;

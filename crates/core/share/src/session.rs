@@ -11,10 +11,10 @@ use headwater_base::{ErrorCode, TopicIdPartition};
 const INITIAL_EPOCH: i32 = 0;
 const FINAL_EPOCH: i32 = -1;
 
-/// A session accepts partitions that do not exist, so its size needs a limit of its own.
+/// The maximum number of partitions in a share session. A limit is needed because a session also accepts partitions that do not exist.
 const MAX_SESSION_PARTITIONS: usize = 100_000;
 
-/// A member has at most one session with a broker.
+/// Identifies a share session. A share group member has at most one session per broker.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SessionKey {
     pub group: Arc<str>,
@@ -84,7 +84,8 @@ impl ShareSessions {
         Ok(partitions)
     }
 
-    /// Replaces the member's previous session. Its records stay acquired, and its connection no longer releases them.
+    /// Opens a share session, replacing the member's previous one. The member keeps its acquired records, and closing the old session's
+    /// connection no longer releases them.
     fn open(&mut self, request: &SessionFetch<'_>, max_sessions: usize) -> Result<(), ErrorCode> {
         if request.has_acknowledgements {
             return Err(ErrorCode::InvalidRequest);

@@ -75,7 +75,7 @@ struct Rank {
 /// Batches merged as Kafka's `PersisterStateBatchCombiner` merges them: disjoint, with equal neighbours joined.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct MergedBatches {
-    /// First offset → end offset and rank.
+    /// Maps the first offset of each range to its exclusive end and its rank, which decides between overlapping share state batches.
     ranges: BTreeMap<i64, (i64, Rank)>,
 }
 

@@ -14,8 +14,8 @@ use crate::host::Host;
 use crate::plan::Aggregate;
 use crate::value::{Row, Value, row_bytes};
 
-/// The size of the aggregate state is not checked for input rows below this size. With such rows, the functions' limits on their values
-/// keep the state within a record.
+/// The aggregate state's size is not checked for input rows up to this size. Aggregate functions limit how many values they keep, so such
+/// rows cannot make the state too large for a record.
 const MAX_UNMEASURED_ROW_BYTES: usize = 256;
 
 pub(crate) struct Aggregation {
@@ -119,7 +119,7 @@ impl Aggregation {
         self.calls.iter().map(|call| call.aggregator.initial()).collect()
     }
 
-    /// Adds a row to all states or to none. Returns about how many bytes of memory they have grown by.
+    /// Adds a row to the states of all aggregate functions, or to none on an error. Returns their approximate memory growth in bytes.
     pub fn add(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<usize, AggregationError> {
         let is_measured = self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
         let before = is_measured.then(|| states.to_vec());
@@ -146,7 +146,8 @@ impl Aggregation {
         Ok(grown)
     }
 
-    /// Adds a row to the sums. They are updated before other aggregates, because the row can be subtracted again if one overflows.
+    /// Adds a row to the aggregates that can overflow, such as sums. They are updated first because, unlike other aggregates, they can be
+    /// rolled back if one overflows.
     fn add_to_sums(
         &self,
         states: &mut [Value],

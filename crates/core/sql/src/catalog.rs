@@ -223,7 +223,7 @@ impl Catalog {
             )),
             Change::Terminate(Some(id)) | Change::SetPaused(Some(id), _) => match self.queries.get(id) {
                 None => refuse(format!("There is no persistent query {id}. SHOW QUERIES lists them.")),
-                // RESUME also restarts a failed query.
+                // Allow only RESUME for the query of a SOURCE table, because RESUME also restarts a failed query.
                 Some(query)
                     if query.plan.sink.is_none()
                         && !matches!(command.change, Change::SetPaused(_, false)) =>
@@ -246,7 +246,7 @@ impl Catalog {
             query.plan.sources().into_iter().filter(|source| query.owner.as_ref() != Some(&source.name));
         let mut used = read.chain(query.plan.sink.as_ref().filter(|_| query.owner.is_none()));
         let kept = self.queries.get(&query.id).map(|old| old.plan.sources()).unwrap_or_default();
-        // The processing log has no statement, and is not in the catalog.
+        // Skip the catalog check for a source without a CREATE statement: that is the processing log, which is not in the catalog.
         if used.all(|source| {
             source.statement.is_empty() || self.source(&source.name) == Some(source) || kept.contains(&source)
         }) && (is_replacement || !self.queries.contains_key(&query.id))

@@ -9,7 +9,7 @@ pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// A place in a statement. Lines and columns count from 1, columns in characters.
 ///
-/// All positions are equal, so that expressions compare by what they say and not by where they are.
+/// All positions compare equal, so that comparing two expressions ignores their location in the statement.
 #[derive(Clone, Copy, Debug, Default, Eq)]
 pub struct Position {
     pub line: u32,
@@ -39,7 +39,7 @@ pub enum ErrorKind {
     Statement,
     /// A call to [`Topics`](crate::Topics) or [`Host`](crate::Host) failed.
     Unavailable,
-    /// A record does not fit the types of a [provisional](crate::Select::provisional) query.
+    /// A record does not match the column types that were inferred for a [provisional](crate::Select::provisional) query.
     Misfit,
 }
 

@@ -20,7 +20,7 @@ pub trait Topics {
     /// At most `count` records of a topic, from which its format and columns are inferred.
     fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, String>;
 
-    /// How the keys of a sample are distributed over the partitions.
+    /// Samples a topic's records to determine how their keys are partitioned.
     fn key_placement(&self, topic: &str) -> Result<KeyPlacement, String>;
 
     /// The topic of the stream `KSQL_PROCESSING_LOG`. It need not exist.
@@ -45,7 +45,7 @@ pub struct TopicInfo {
     pub replicas: i16,
 }
 
-/// The schema registry, the clock, random numbers and the processing log. An error is a sentence for the user.
+/// The SQL engine's access to the schema registry, the clock, random numbers and the processing log. Errors are user-facing messages.
 pub trait Host: Send + Sync {
     /// Looks up a schema by id; `None` if the registry lacks it. This is called for each record with a schema id, so the host caches
     /// the result. After an error the record is retried. The subject determines the registry context of the id.
@@ -90,7 +90,7 @@ pub trait Host: Send + Sync {
 pub trait SpillFile: Send {
     fn append(&mut self, bytes: &[u8]) -> io::Result<()>;
 
-    /// Fills `buffer` with bytes that were appended.
+    /// Fills `buffer` from the spill file, starting at byte `position`.
     fn read_at(&self, position: u64, buffer: &mut [u8]) -> io::Result<()>;
 }
 
@@ -119,7 +119,8 @@ impl From<&UnusableRecord> for ProcessingError {
 pub enum ProcessingErrorKind {
     /// A record cannot be deserialized and is skipped.
     Deserialization,
-    /// A record is late or overflows a sum, or an expression failed: its column is NULL, or its condition is false.
+    /// A record arrived late, a sum overflowed, or an expression failed. A failed expression gives NULL in a column, and false in a
+    /// condition.
     Processing,
     /// A result does not fit the format of its topic and is skipped.
     Serialization,

@@ -1,6 +1,7 @@
 //! SQL on streams, compatible with ksqlDB: parser, types, functions, planner and row formats.
 //!
-//! [`parse`] makes a [`Statement`](ast::Statement), and a [`Planner`] makes of that
+//! [`parse`] turns SQL text into a [`Statement`](ast::Statement), from which a [`Planner`] builds either a catalog command or an
+//! in-memory query:
 //!
 //! - a [`Command`], which changes the [`Catalog`]. It can be stored, and it has the [`Plan`] of a persistent query, from which
 //!   [`Plan::build`] makes a topology for the Streams library; or

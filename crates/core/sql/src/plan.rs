@@ -1,4 +1,4 @@
-//! Plans: what a query does, in steps over rows. They are stored, so that an upgrade runs a query as it was planned.
+//! Query plans, each a sequence of steps over rows. Plans are stored, so that a query runs unchanged after a server upgrade.
 //!
 //! A source's row has the columns of [`Source::row_columns`], then the pseudo columns. Each step documents its output row. The key is
 //! passed separately, and the row also has a copy of the key columns.
@@ -39,11 +39,12 @@ pub(crate) struct Options {
     pub watermarks: bool,
     /// The partition count of the repartition topics. It is fixed, so that partitions can be added to the source topics.
     pub partitions: Option<i32>,
-    /// The source topics whose keys may be in any partition.
+    /// The source topics whose records are not assumed to be partitioned by the hash of their key.
     pub unhashed_topics: BTreeSet<String>,
-    /// Whether an earlier filter may have let rows into the sink that this one rejects. Each rejected update is then a tombstone.
+    /// Whether this query replaced one with a different filter. The sink table may then contain rows that the new filter rejects, so each
+    /// rejected update is written as a tombstone.
     pub has_replaced_filter: bool,
-    /// The RETENTION_MS of the sink topic, for the store of a window without RETENTION.
+    /// The sink topic's RETENTION_MS. It also sets the window store's retention if the WINDOW clause has no RETENTION.
     pub retention_ms: Option<i64>,
 }
 
@@ -73,7 +74,7 @@ pub(crate) enum Step {
     },
     /// Keeps the last row of each key.
     ToTable,
-    /// Keeps the last row of each key, but a row that fails the condition deletes its key.
+    /// Converts the rows to a table of the latest row per key. A row that fails the filter condition acts as a tombstone for its key.
     ToFilteredTable(Expr),
     /// A join. Its output row is the left row, the right row and the join key.
     Join(Box<Join>),
@@ -82,7 +83,8 @@ pub(crate) enum Step {
     Project(Vec<Expr>),
 }
 
-/// The bytes of a key in stores and repartition topics. Their hash is the partition, so both sides of a join need the same.
+/// The serialization of a key in state stores and repartition topics. The hash of the serialized key selects the partition, so both sides
+/// of a join must use the same encoding.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct KeyEncoding {
     /// The key format and columns of a topic; `None` for the internal format.
@@ -120,7 +122,7 @@ pub(crate) struct Aggregate {
     pub calls: Vec<Expr>,
     pub window: Option<Window>,
     pub emit_final: bool,
-    /// Whether the input is a table, whose updates take the old row out of its group.
+    /// Whether the aggregation's input is a table. Each update must then also subtract the old row from its group.
     pub of_table: bool,
 }
 
@@ -188,7 +190,8 @@ impl Plan {
 }
 
 impl Pipeline {
-    /// The first step that depends on the partition of a key, or changes it.
+    /// The pipeline's first step that requires records to be partitioned by key or that repartitions them: a stream aggregation, a join
+    /// or a repartition.
     fn first_keyed_step(&self) -> Option<&Step> {
         self.steps.iter().find(|step| match step {
             Step::Aggregate(aggregate) => !aggregate.of_table,
@@ -200,14 +203,14 @@ impl Pipeline {
         matches!(self.first_keyed_step(), Some(Step::Repartition { .. }))
     }
 
-    /// The sources without windows that are joined or grouped in the partitions of their topics.
+    /// The non-windowed sources that are joined or grouped without repartitioning, and so rely on how their topics are partitioned.
     pub fn keyed_sources(&self) -> impl Iterator<Item = &Source> {
         let keyed =
             self.all().filter(|it| self.first_keyed_step().is_some() && !it.starts_with_repartition());
         keyed.map(|it| &it.source).filter(|source| source.window.is_none())
     }
 
-    /// This pipeline and those of the right sides of its joins, which have no joins themselves.
+    /// Iterates over this pipeline and the right input of each of its joins. Right inputs contain no joins, so no recursion is needed.
     pub fn all(&self) -> impl Iterator<Item = &Pipeline> {
         let joined = self
             .steps
@@ -274,7 +277,8 @@ impl fmt::Display for Plan {
     }
 }
 
-/// Without GRACE PERIOD a window stays open until a day after its start, as in ksqlDB; with EMIT FINAL it closes at its end.
+/// A window's grace period. Without GRACE PERIOD the window stays open until a day after its start, as in ksqlDB; with EMIT FINAL it
+/// closes at its end.
 pub(crate) fn grace_ms(window: &Window, emit_final: bool) -> i64 {
     window.grace_ms.unwrap_or(if emit_final { 0 } else { (DAY_MS - window.shape.length_ms()).max(0) })
 }

@@ -127,14 +127,15 @@ impl Source {
             .collect()
     }
 
-    /// The columns in the order of the rows of a query: those of the value, of the key and of the headers. The pseudo columns follow.
+    /// The source's columns in the order in which a query's rows hold them: value columns, key columns, then header columns. In a row,
+    /// the pseudo columns follow these.
     pub(crate) fn row_columns(&self) -> Vec<&Column> {
         let mut columns: Vec<&Column> = self.columns.iter().collect();
         columns.sort_by_key(|column| (column.role != ColumnRole::Value, column.role != ColumnRole::Key));
         columns
     }
 
-    /// Refuses a source that takes no INSERT … VALUES.
+    /// Returns an error if the stream or table is read-only or windowed, and so does not support INSERT … VALUES.
     pub fn check_insertable(&self) -> Result<()> {
         let Source { kind, name, .. } = self;
         match self.window {

@@ -20,7 +20,8 @@ pub(crate) fn unit_ms(word: &str) -> Option<i64> {
     })
 }
 
-/// The months and the milliseconds of a unit up to `YEAR`. One of them is zero.
+/// Parses a time unit into (months, milliseconds). `MONTH`, `QUARTER` and `YEAR` use only the months, and shorter units only the
+/// milliseconds.
 pub(crate) fn calendar_unit(word: &str) -> Option<(i64, i64)> {
     Some(match word.to_ascii_uppercase().trim_end_matches('S') {
         "WEEK" => (0, 7 * DAY_MS),
@@ -88,7 +89,7 @@ fn parse_time_of_day(text: &str) -> Option<i64> {
     Some(seconds * 1_000 + nanos / 1_000_000).filter(|ms| *ms <= DAY_MS)
 }
 
-/// A date, then optionally `T` or a space, a time, and `Z` or an offset. Without one it is in UTC.
+/// Parses a timestamp: a date, then optionally `T` or a space, a time, and `Z` or a UTC offset. The default zone is UTC.
 pub(crate) fn parse_timestamp(text: &str) -> Option<i64> {
     let (date, rest) = text.split_once(['T', ' ']).unwrap_or((text, "00"));
     let (time, zone) = rest.split_at(rest.find(['Z', '+', '-']).unwrap_or(rest.len()));
@@ -104,7 +105,7 @@ pub(crate) fn parse_timestamp(text: &str) -> Option<i64> {
     Some(i64::from(parse_date(date)?) * DAY_MS + parse_time_of_day(time)? - offset_ms)
 }
 
-/// As [`parse_timestamp`], but the text must have a whole date and a time.
+/// Parses a timestamp like [`parse_timestamp`], but requires a complete date and a time.
 pub(crate) fn parse_date_with_time(text: &str) -> Option<i64> {
     matches!(text.as_bytes().get(10), Some(b'T' | b' ')).then(|| parse_timestamp(text))?
 }

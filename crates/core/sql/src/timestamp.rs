@@ -1,4 +1,4 @@
-//! The property TIMESTAMP of a stream or table.
+//! Extracts a record's event time from the column that a stream's or table's TIMESTAMP property names.
 
 use headwater_java::date_time_formatter::DateTimeFormatter;
 use headwater_topology::Part;
@@ -46,7 +46,7 @@ impl TimestampReader {
         Ok(Some(TimestampReader { part, index, name: name.clone(), pattern }))
     }
 
-    /// A tombstone keeps the timestamp of its record, unless the column is in the key.
+    /// Reads a record's event time from the TIMESTAMP column. A tombstone keeps its record timestamp, unless the column is in the key.
     pub fn read(&self, key: &[Value], value: Option<&[Value]>, timestamp: i64) -> Result<i64, String> {
         let Some(row) = (if self.part == Part::Key { Some(key) } else { value }) else {
             return Ok(timestamp);

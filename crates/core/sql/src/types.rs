@@ -111,7 +111,7 @@ impl Type {
             }
     }
 
-    /// Refuses a type that is above the limits.
+    /// Returns an error if the type is nested too deeply or has too many fields.
     pub(crate) fn check_size(&self) -> Result<(), String> {
         if self.depth() > MAX_TYPE_DEPTH {
             Err(format!("A type can have at most {MAX_TYPE_DEPTH} levels of arrays, maps and structs."))

@@ -1,4 +1,4 @@
-//! Values, their order and their text.
+//! SQL values, with their ordering and text representation.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -199,7 +199,7 @@ impl Ord for Value {
             (Value::Bytes(a), Value::Bytes(b)) => a.cmp(b),
             (Value::Array(a), Value::Array(b)) | (Value::Struct(a), Value::Struct(b)) => a.cmp(b),
             (Value::Map(a), Value::Map(b)) => a.cmp(b),
-            // The set of COUNT_DISTINCT has hashes beside values of another type.
+            // Order BIGINT after other types, because the set of COUNT_DISTINCT mixes BIGINT hashes with values of another type.
             (Value::BigInt(_), _) => Ordering::Greater,
             (_, Value::BigInt(_)) => Ordering::Less,
             _ => self.rank().cmp(&other.rank()),
@@ -228,7 +228,7 @@ impl Hash for Value {
             Value::Boolean(value) => value.hash(state),
             Value::Integer(number) | Value::Date(number) | Value::Time(number) => number.hash(state),
             Value::BigInt(number) | Value::Timestamp(number) => number.hash(state),
-            // All NaNs are equal, and so are both zeros.
+            // Do not hash the bits of NaN or zero: all NaNs compare equal, as do 0.0 and -0.0, so their hashes must match.
             Value::Double(number) if number.is_nan() || *number == 0.0 => {}
             // Swap the bytes before hashing, because round doubles differ only in their high bits.
             Value::Double(number) => number.to_bits().swap_bytes().hash(state),

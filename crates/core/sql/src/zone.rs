@@ -44,7 +44,7 @@ mod tests {
     use super::*;
     use crate::temporal::DAY_MS;
 
-    /// 2021-07-04 15:06:07.089 UTC, a Sunday.
+    /// The timestamp that these tests use: 2021-07-04 15:06:07.089 UTC, a Sunday.
     const MOMENT: i64 = 1_625_411_167_089;
 
     fn pattern(text: &str) -> DateTimeFormatter {

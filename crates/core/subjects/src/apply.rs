@@ -43,8 +43,8 @@ impl SchemaValue {
         }
     }
 
-    /// Registries write the schema's text as the last member but one. This parses the value with an empty text in its place,
-    /// and returns where the text is.
+    /// Parses a `_schemas` value without decoding its schema text, and returns the text's byte range. It relies on registries writing
+    /// `schema` as the second-to-last JSON member.
     fn decode_around_text(bytes: &[u8]) -> Option<(Self, Range<usize>)> {
         const MEMBER: &[u8] = br#","schema":"#;
         let ends = [&br#","deleted":false}"#[..], br#","deleted":true}"#];
@@ -63,7 +63,7 @@ impl Registry {
         self.apply_owned(key_bytes, value.map(<[u8]>::to_vec), timestamp_ms)
     }
 
-    /// As [`Self::apply`], without copying the text of a schema.
+    /// Applies a `_schemas` record like [`Self::apply`], but takes ownership of the value to avoid copying the schema text.
     pub fn apply_owned(
         &mut self,
         key_bytes: &[u8],
@@ -161,7 +161,8 @@ impl Registry {
             .then(|| self.entries_with_id(subject.context(), id).next())
             .flatten()
         {
-            // Of two schemas with one id the first wins, as in Confluent's registry: records may already carry that id.
+            // Skip a schema whose id already belongs to a different schema, as Confluent's registry does, because produced records may
+            // already carry that id.
             Some(first) if first.definition.schema != definition.schema => {
                 return Err(format!(
                     "id {id} already names version {} of '{}'",

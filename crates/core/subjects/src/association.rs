@@ -1,6 +1,6 @@
 //! Associations between a resource, such as a topic, and a subject. Serializers ask for them before they choose a subject.
 //!
-//! Those that Confluent's registry has stored in the topic are served. They cannot be created or changed here.
+//! Associations are read-only: those that Confluent's registry wrote to the schemas topic are served, but none can be created or changed.
 
 use serde::{Deserialize, Serialize};
 

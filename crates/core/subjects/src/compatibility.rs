@@ -39,7 +39,7 @@ impl Registry {
         if config.validate_new_schemas != Some(false) {
             schema.validate()?;
         }
-        // Inherit the metadata as a registration would, because it lists the reserved fields.
+        // Inherit the schema metadata as a registration would, because field validation needs the reserved fields listed there.
         if config.validate_fields == Some(true) {
             definition = inherit(&config, definition, self.entry(subject, VersionSelector::Latest));
         }
@@ -127,7 +127,8 @@ fn reserved_fields(definition: &Definition) -> BTreeSet<&str> {
     list.into_iter().flat_map(|list| list.split(',')).map(str::trim).filter(|name| !name.is_empty()).collect()
 }
 
-/// A reserved name stays reserved, and no top-level field has it. This holds at every compatibility level.
+/// Checks that the new schema keeps all reserved field names, and uses none for a top-level field. This applies at every compatibility
+/// level.
 fn check_reserved_fields(definition: &Definition, new: &Schema, latest: Option<&Entry>) -> Vec<String> {
     let reserved = reserved_fields(definition);
     let earlier = latest.map(|entry| reserved_fields(&entry.definition)).unwrap_or_default();
@@ -147,7 +148,7 @@ fn check_reserved_fields(definition: &Definition, new: &Schema, latest: Option<&
         Some(Err(error)) if error.is_limit() => {
             messages.push(format!("The reserved fields cannot be checked. {error}"))
         }
-        // A Protobuf file without messages has no codec, and no fields.
+        // Ignore other codec errors: a Protobuf file without messages has no codec, and no fields to check.
         Some(Err(_)) | None => {}
     }
     messages

@@ -69,8 +69,8 @@ impl Registry {
         }
         let response = entries.iter().map(|entry| entry.version).collect();
         if !permanent {
-            // The DELETE_SUBJECT record must cover the last version, deleted or not, because compaction lets it replace the subject's
-            // earlier one.
+            // Put the subject's highest version, even if already deleted, in the DELETE_SUBJECT record, because compaction replaces any
+            // earlier DELETE_SUBJECT record with this one.
             let value =
                 Scoped { subject: subject.clone(), value: DeleteSubjectValue { version: last.version } };
             return Ok(Decision {
@@ -102,7 +102,7 @@ impl Registry {
         Ok(Decision { records: records.into_iter().flatten().collect(), response: () })
     }
 
-    /// Refuses if a version for which `counts` is true references `entry`.
+    /// Returns an error if `entry` is referenced by a schema version that satisfies the predicate `counts`.
     pub(crate) fn require_unreferenced(
         &self,
         entry: &Entry,

@@ -1,4 +1,4 @@
-//! Refusals, with Confluent's error codes.
+//! Schema Registry errors, with Confluent's error codes.
 
 use std::fmt;
 
@@ -44,7 +44,7 @@ impl Error {
         Self { code, message: message.into() }
     }
 
-    // Clients match the wording of the next three messages.
+    // Keep the wording of the next three error messages, because clients match on it.
 
     pub(crate) fn subject_not_found(subject: &Subject) -> Self {
         Self::new(ErrorCode::SubjectNotFound, format!("Subject '{subject}' not found."))

@@ -1,5 +1,5 @@
-//! Values that are computed at their first use. Decoding the text of every schema and hashing it would be more than half
-//! of the time of a start, and most versions are never asked for.
+//! Lazily computed values. Decoding and hashing every schema text would take more than half of the startup time, and most versions are
+//! never requested.
 
 use std::fmt;
 use std::ops::{Deref, Range};
@@ -28,7 +28,7 @@ impl<T> Eq for Derived<T> {}
 /// The text of a schema.
 #[derive(Clone)]
 pub struct SchemaText {
-    /// The value of the record that the text is from, or empty if `text` was set from the start.
+    /// The value of the `_schemas` record that contains the schema text; empty if `text` was set at construction.
     record: Box<[u8]>,
     /// The position of the schema text in `record`: a valid JSON string with its quotes.
     range: Range<usize>,
@@ -36,13 +36,14 @@ pub struct SchemaText {
 }
 
 impl SchemaText {
-    /// Keeps the record's value instead of copying from it. The range must have passed [`Self::is_simple_json`].
+    /// Creates a schema text that refers to `range` of a record value, without copying it. The range must have passed
+    /// [`Self::is_simple_json`].
     pub(crate) fn within(record: Vec<u8>, range: Range<usize>) -> Self {
         Self { record: record.into(), range, text: OnceLock::new() }
     }
 
-    /// Whether the bytes are one JSON string whose only escapes are `\"`, `\n`, `\r` and `\t`. That can be checked
-    /// pair by pair, without branches.
+    /// Whether the bytes are one JSON string whose only escapes are `\"`, `\n`, `\r` and `\t`. This subset can be validated quickly, by
+    /// comparing adjacent bytes without branching.
     pub(crate) fn is_simple_json(json: &[u8]) -> bool {
         let [b'"', content @ .., b'"'] = json else { return false };
         let is_simple = json.iter().zip(content).fold(true, |is_simple, (&before, &byte)| {

@@ -7,7 +7,7 @@
 //! assigned twice. Only key types that
 //! Confluent's registry reads are written. A clone is cheap, so readers can work on snapshots.
 //!
-//! **It does not know** HTTP, Kafka, users or other instances. The schema languages are in `headwater-schema`.
+//! **Out of scope:** HTTP, Kafka, users and other registry instances. The schema languages are in `headwater-schema`.
 
 mod apply;
 mod association;

@@ -50,7 +50,7 @@ impl Registry {
         (inherited != definition).then(|| self.find(&inherited, entries)).flatten().ok_or_else(not_found)
     }
 
-    /// The first of `entries` that has this canonical definition, or else an equivalent one.
+    /// Finds the first schema version in `entries` with exactly this canonical definition, or else the first with an equivalent one.
     pub(crate) fn find<'a, I: Iterator<Item = &'a Entry>>(
         &self,
         definition: &Definition,
@@ -72,7 +72,8 @@ impl Registry {
         {
             return false;
         }
-        // The stored text may come from a registry that printed differently, and the request may spell out the referenced types.
+        // Also compare canonical forms: another registry may have formatted the stored text differently, and the request may inline the
+        // referenced types.
         wanted.schema == stored.schema
             || self.reprinted(entry) == Some(&*wanted.schema)
             || is_inlined
@@ -81,7 +82,8 @@ impl Registry {
                     .is_ok_and(|schema| schema.formatted("resolved").as_deref() == Some(&*wanted.schema))
     }
 
-    /// The canonical text of an entry, if it differs from the stored one. It is kept, because each registration compares all versions.
+    /// The canonical text of a schema version, if it differs from the stored text. It is cached, because each registration compares all
+    /// versions.
     fn reprinted<'a>(&self, entry: &'a Entry) -> Option<&'a str> {
         if let Some(known) = entry.reprinted.0.get() {
             return known.as_deref();
@@ -92,7 +94,7 @@ impl Registry {
     }
 }
 
-/// Compares metadata; the version property only has to agree with the entry where the request has it.
+/// Whether the requested metadata equals that of a stored version. The version property is compared only if the request sets it.
 fn same_metadata(wanted: &Definition, entry: &Entry) -> bool {
     let of = |definition: &Definition| definition.metadata.as_deref().cloned().unwrap_or_default();
     let (wanted, stored) = (of(wanted), of(&entry.definition));

@@ -72,7 +72,8 @@ impl Registry {
         }
     }
 
-    /// Without `force`, a scope enters IMPORT only if it has no live version, and its soft-deleted versions are removed.
+    /// Sets the mode of a subject or context. Without `force`, switching to IMPORT requires that it has no undeleted version, and
+    /// permanently deletes its soft-deleted ones.
     pub fn set_mode(&self, scope: &Subject, mode: Mode, force: bool) -> Result<Decision<Mode>, Error> {
         scope.validate()?;
         let mut records = Vec::new();

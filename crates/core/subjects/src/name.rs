@@ -65,7 +65,8 @@ fn split(name: &str) -> (&str, &str) {
 
 fn qualify(context: &str, name: &str) -> Subject {
     let (context, name) = if name.starts_with(":.") { split(name) } else { (context, name) };
-    // In `:.::.c:s` the default context keeps its prefix, or the name would read as a subject of `.c`.
+    // Omit the default context's prefix, unless the name itself starts with `:.`: without the prefix, `:.::.c:s` would be parsed as a
+    // subject in context `.c`.
     if context == Context::DEFAULT && !name.starts_with(":.") {
         return Subject(name.into());
     }
@@ -101,12 +102,12 @@ impl Subject {
         name.strip_suffix("-value").or_else(|| name.strip_suffix("-key")).filter(|topic| !topic.is_empty())
     }
 
-    /// The subject that `name` means in a reference or an alias of this subject.
+    /// Resolves a subject name from a reference or an alias, relative to this subject's context.
     pub fn sibling(&self, name: &str) -> Self {
         qualify(self.context(), name)
     }
 
-    /// True for the subject itself and, if this names a context, for every subject in it.
+    /// Whether `subject` equals this subject or, if this is a schema context, belongs to that context.
     pub(crate) fn contains(&self, subject: &Self) -> bool {
         let is_its_context = self.context() == subject.context() || self.context() == Context::GLOBAL;
         self == subject || self.is_context() && is_its_context
@@ -154,7 +155,7 @@ pub struct SubjectPrefix {
 }
 
 impl SubjectPrefix {
-    /// A prefix given in a request to `context`. Without one, a request to the default context lists all contexts.
+    /// Parses the `subjectPrefix` of a request to `context`. Without a prefix, a request to the default context lists all contexts.
     pub fn new(context: &Context, prefix: Option<&str>) -> Self {
         let is_default = context.as_str() == Context::DEFAULT;
         let prefix = prefix.unwrap_or(":*:");

@@ -55,7 +55,7 @@ impl Registry {
         if exists { Ok(()) } else { Err(Error::subject_not_found(subject)) }
     }
 
-    /// With `deleted`, a soft-deleted version is found by its number.
+    /// Looks up a version of a subject. If `deleted` is set, a soft-deleted version can be selected by its number.
     pub fn version(
         &self,
         subject: &Subject,

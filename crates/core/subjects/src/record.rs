@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Config, Definition, Mode, Registry, Subject};
 
-/// The configuration of this subject records the highest id of its context, in `compatibilityGroup`. It is written when the last
-/// version with that id is deleted permanently: after compaction the id would otherwise be assigned again. To Confluent's registry it is
-/// the configuration of a subject that does not exist.
+/// A reserved subject whose `compatibilityGroup` setting stores the highest schema id of its context. It is written when the last version
+/// with that id is permanently deleted, so that the id is not reused after compaction. Confluent's registry reads it as the configuration
+/// of a nonexistent subject.
 pub(crate) const MAX_ID_SUBJECT: &str = "__headwater.max.id";
 
-/// Only Confluent Cloud has other tenants.
+/// The tenant name in `_schemas` records. Only Confluent Cloud uses other tenants.
 const TENANT: &str = "default";
 
 /// One record to append. A value of `None` is a tombstone.
@@ -21,7 +21,7 @@ pub struct Record {
 }
 
 impl Record {
-    /// The record that changes nothing. A new leader writes it to find the end of the log.
+    /// A NOOP record for the schemas topic. A new registry leader writes it to find the end of the log.
     pub fn noop() -> Self {
         Self { key: Key::Noop {}.encode(), value: None }
     }
@@ -154,7 +154,7 @@ fn json(value: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(value).expect("records have only strings as map keys")
 }
 
-/// A value that repeats the subject of its key.
+/// The value of a `_schemas` record that also contains the subject named in the record's key.
 #[derive(Serialize)]
 pub(crate) struct Scoped<T> {
     #[serde(skip_serializing_if = "is_global")]
@@ -175,7 +175,8 @@ pub(crate) struct DeleteSubjectValue {
 }
 
 impl Registry {
-    /// Tombstones for a key, in every spelling that the log has used for it. Other registries order the members differently.
+    /// Tombstones for a `_schemas` key, one for each serialization of it in the log, because other registries order the JSON fields
+    /// differently.
     pub(crate) fn tombstones(&self, key: &Key) -> impl Iterator<Item = Record> + use<> {
         let others = self.spellings.get(key).cloned().unwrap_or_default();
         others.into_iter().chain([key.encode()]).map(|key| Record { key, value: None })

@@ -26,14 +26,14 @@ impl Registry {
         })
     }
 
-    /// The versions that `references` lead to, each after those that it references itself.
+    /// The schema versions that `references` refer to, directly or indirectly, with dependencies before their dependents.
     pub fn dependencies<'a>(
         &'a self,
         subject: &Subject,
         references: &'a [Reference],
     ) -> Result<Vec<(&'a str, &'a Entry)>, Error> {
         let (mut found, mut visited) = (Vec::new(), BTreeSet::new());
-        // An explicit stack, because a chain of references is as long as its authors made it.
+        // Use an explicit stack instead of recursion, because users control the length of a chain of references.
         let mut stack = vec![(None::<(&str, &Entry)>, references.iter())];
         while let Some((owner, remaining)) = stack.last_mut() {
             let Some(reference) = remaining.next() else {
@@ -65,8 +65,8 @@ impl Registry {
         Ok(Schema::parse(definition.known_type()?, &definition.schema, &dependencies)?)
     }
 
-    /// Turns a request's definition into the one that would be stored: references to the latest version are pinned, and the text is
-    /// printed anew.
+    /// Converts a request's schema definition to its stored form: references to the latest version get a version number, and the schema
+    /// text is reformatted.
     pub(crate) fn canonicalize(
         &self,
         subject: &Subject,

@@ -129,7 +129,8 @@ impl Registry {
     ) -> Result<Decision<Entry>, Error> {
         let context = subject.context();
         let id = self.choose_id(context, id, &definition)?;
-        // Overwriting would change what references to this version mean, and could leave records whose id no longer resolves.
+        // Reject overwriting a version that has another schema id. That would change the meaning of references to the version, and could
+        // leave records whose id no longer resolves.
         if let Some(other) =
             self.entry(subject, VersionSelector::Number(version)).filter(|other| other.id != id)
         {
@@ -150,7 +151,8 @@ impl Registry {
         if context != Context::DEFAULT && !self.contexts.contains(context) {
             records.push(Record::context(context));
         }
-        // The new version replaces soft-deleted ones with the same id. The records of a decision are appended as one batch.
+        // Permanently delete older, unreferenced soft-deleted versions with the same schema id. Their tombstones are appended in the same
+        // batch as the new version.
         let replaced =
             self.entries(subject).filter(|old| old.deleted && old.id == id && old.version < version);
         for old in replaced.filter(|old| self.referrers(old).next().is_none()) {
@@ -180,7 +182,8 @@ impl Registry {
         requested: Option<i32>,
         definition: &Definition,
     ) -> Result<i32, Error> {
-        // A GUID covers neither the schema type nor the boundaries between its inputs, so the definitions are compared.
+        // Compare whole definitions to decide whether a schema id can be reused. Equal GUIDs are not enough: that hash covers neither the
+        // schema type nor the boundaries between its inputs.
         let is_free_or_same = |id: &i32| {
             self.entries_with_id(context, *id).next().is_none_or(|entry| *entry.definition == *definition)
         };

@@ -1,4 +1,4 @@
-//! The state that the records of `_schemas` add up to.
+//! The registry state, built by replaying the records of `_schemas`.
 
 use std::sync::Arc;
 
@@ -18,14 +18,14 @@ pub struct Entry {
     pub id: i32,
     /// The schema's lazily computed GUID, shared by the clones of this entry.
     pub(crate) guid: Arc<Derived<Guid>>,
-    /// The text as this version of Headwater prints it, once it has been parsed; `None` if that is the stored text.
+    /// The schema text as this version of Headwater formats it, cached after the first parse; `None` if it equals the stored text.
     pub(crate) reprinted: Arc<Derived<Option<Box<str>>>>,
     /// The schema definition, shared by all versions with this id.
     pub definition: Arc<Definition>,
     /// Whether the version is soft-deleted. Its schema id still resolves.
     pub deleted: bool,
-    /// The timestamp of the version's `_schemas` record. A response to a registration or a lookup has none if the request's own text
-    /// matched.
+    /// The timestamp of the version's `_schemas` record. It is omitted from a registration or lookup response if the requested schema
+    /// matched the stored one exactly.
     pub timestamp_ms: Option<i64>,
 }
 
@@ -36,13 +36,13 @@ impl Entry {
     }
 }
 
-/// The ids of one context. Each index maps to entries, so that a lookup is one search.
+/// The schema ids of one context, indexed for lookups by id and by GUID.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Ids {
     pub entries: OrdMap<(i32, Subject, i32), Arc<Entry>>,
     /// The index from GUIDs to schema ids. It is built at its first use, and then kept up to date.
     pub by_guid: Derived<OrdSet<(Guid, i32)>>,
-    /// The highest id ever assigned.
+    /// The highest schema id ever assigned in this registry context.
     pub max: i32,
 }
 
@@ -66,7 +66,7 @@ pub struct Registry {
     pub(crate) modes: OrdMap<Subject, Mode>,
     /// The associations between resources and subjects, by the bytes of their record keys.
     pub(crate) associations: OrdMap<Vec<u8>, Association>,
-    /// For each live `_schemas` key, the serializations in the log that differ from ours.
+    /// For each live `_schemas` record key, the byte encodings of that key in the topic that differ from Headwater's own encoding.
     pub(crate) spellings: OrdMap<Key, Vec<Vec<u8>>>,
 }
 

@@ -12,7 +12,8 @@ use crate::{
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct TagRequest {
-    /// Must be the subject's next version, so that a concurrent change is not overwritten. 0 accepts any.
+    /// The version number to register. It must be the subject's next version, so that a concurrent change is not overwritten; 0 disables
+    /// the check.
     #[serde(deserialize_with = "or_default")]
     new_version: i32,
     #[serde(deserialize_with = "or_default")]
@@ -83,7 +84,8 @@ impl Registry {
         self.register(subject, &registration, false)
     }
 
-    /// Rules are merged into, and removed from, those of the latest version.
+    /// The rule set of the new version: the latest version's rules with the requested merges and removals, or without those, the
+    /// request's own rule set.
     fn edited_rules(&self, subject: &Subject, request: &TagRequest) -> Option<RuleSet> {
         if request.rules_to_merge.is_none() && request.rules_to_remove.is_none() {
             return request.rule_set.clone();

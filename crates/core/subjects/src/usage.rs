@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::{Entry, Registry, Subject};
 
-/// A subject with one of these endings is named after an imported file.
+/// Suffixes that identify a subject as the name of an imported schema file, such as `common.proto`, instead of a record name.
 const FILE_EXTENSIONS: [&str; 4] = ["proto", "avsc", "avro", "json"];
 
 impl Subject {
@@ -36,7 +36,8 @@ impl Registry {
         found.unwrap_or(subject)
     }
 
-    /// The subject of another context that would no longer be the [validating one](Self::validating_subject) if `subject` existed.
+    /// The subject in another context that is currently [used for record validation](Self::validating_subject), if creating `subject`
+    /// would take precedence over it.
     pub fn displaced_by(&self, subject: &Subject) -> Option<Subject> {
         let in_default_context = Subject::new(subject.unqualified());
         let first = self.candidates(&in_default_context).find(|candidate| self.has_versions(candidate))?;

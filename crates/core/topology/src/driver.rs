@@ -31,7 +31,7 @@ struct Log {
 pub struct TestDriver {
     topology: Topology,
     config: TaskConfig,
-    /// All subtopologies as one.
+    /// All subtopologies merged into one, so that a single task can run them.
     whole: Subtopology,
     task: Task,
     global_stores: Vec<(MemoryStore, Restorer)>,
@@ -56,7 +56,8 @@ impl TestDriver {
         TestDriver { commits_each_record: true, ..TestDriver::with_cache(topology, 0) }
     }
 
-    /// As in production: caches of this size hold updates back until an eviction or [`TestDriver::commit`].
+    /// Creates a test driver with record caches of this size. As in production, they delay updates until an eviction or
+    /// [`TestDriver::commit`].
     pub fn with_cache(topology: Topology, cache_bytes: usize) -> TestDriver {
         let config = TaskConfig { cache_bytes, max_idle_ms: -1, emit_interval_ms: 0 };
         let parts = topology.subtopologies();
@@ -123,7 +124,7 @@ impl TestDriver {
 
     /// Moves the wall clock forward and runs the punctuations that are due.
     pub fn advance_clock(&mut self, duration: Duration) -> Result<()> {
-        // Processors start their schedules before the clock moves.
+        // Run the topology first, so that processors schedule their punctuations before the clock advances.
         self.run()?;
         self.now_ms = self.now_ms.saturating_add(to_ms(duration));
         self.with_task(Task::punctuate)?;
@@ -131,7 +132,7 @@ impl TestDriver {
         self.run()
     }
 
-    /// Flushes the caches until nothing is held back.
+    /// Commits and processes the resulting records repeatedly, until no state store cache has unflushed updates.
     pub fn commit(&mut self) -> Result<()> {
         loop {
             self.commit_once()?;
@@ -181,7 +182,7 @@ impl TestDriver {
         records.collect()
     }
 
-    /// As [`TestDriver::read`], but only the values, without tombstones.
+    /// Reads a topic's new records like [`TestDriver::read`], and returns their values, skipping tombstones.
     pub fn read_values<V: Data>(&mut self, topic: &str) -> Result<Vec<V>> {
         let format = self.output_formats(topic)?.value;
         format.expect::<V>(Part::Value, topic)?;

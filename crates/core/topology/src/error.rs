@@ -19,7 +19,7 @@ pub enum Error {
     /// An input record cannot be deserialized or has no valid timestamp. It counts as consumed and has changed no state.
     #[error("The record at offset {} of {}-{} cannot be read: {}", .0.offset, .0.topic, .0.partition, .0.reason)]
     BadRecord(Box<BadRecord>),
-    /// A format could not fetch what it needs for an input record. The record stays queued for another attempt.
+    /// A deserializer could not fetch something it needs for an input record, such as its schema. The record stays queued for a retry.
     #[error("{0}")]
     Unavailable(String),
     /// A key or value could not be serialized, or stored bytes could not be deserialized.

@@ -15,7 +15,8 @@ use crate::window::{Window, Windowed, millis, to_ms};
 
 /// Serializes and deserializes keys or values of the type `T` (Java's `Serde`). It is never called for null.
 ///
-/// A format that must fetch a schema first blocks the calling thread, and returns [`FormatError::Unavailable`] if that fails.
+/// An implementation that has to fetch a schema blocks the calling thread meanwhile, and returns [`FormatError::Unavailable`] if the
+/// fetch fails.
 pub trait Format<T>: Send + Sync + 'static {
     /// Appends the bytes of `value` to `out`.
     fn encode(&self, field: Field<'_>, value: &T, out: &mut Vec<u8>) -> Result<(), FormatError>;
@@ -255,7 +256,7 @@ impl AnyFormat {
         self.type_id == type_id
     }
 
-    /// Checks a type that a caller names at run time. `owner` is a store or a topic.
+    /// Returns an error unless this format is for the type `T`. `owner` is the store or topic name for the error message.
     pub(crate) fn expect<T: Data>(&self, part: Part, owner: &str) -> Result<()> {
         if self.is_for(TypeId::of::<T>()) {
             return Ok(());

@@ -23,7 +23,8 @@ pub enum Partitioning<'a> {
 pub struct OutputRecord<'a> {
     /// The destination topic.
     pub topic: &'a str,
-    /// The topic's index in [`Topology::written_topics`](crate::Topology::written_topics), unless it was chosen for this record.
+    /// The topic's index in [`Topology::written_topics`](crate::Topology::written_topics); `None` if the topic was chosen dynamically for
+    /// this record.
     pub topic_id: Option<usize>,
     /// For a changelog record, the index of its store in the task.
     pub changelog_of: Option<usize>,
@@ -74,10 +75,10 @@ pub(crate) struct Output {
 }
 
 impl Output {
-    /// The capacity that is kept after a burst, in bytes of each of the two buffers.
+    /// The capacity in bytes that each of the task's two output buffers retains after a burst of records.
     const RETAINED_BYTES: usize = 1 << 20;
 
-    /// Lets `write` append a key or value to the buffer.
+    /// Calls `write` to append a serialized key or value to the output buffer, and returns the byte range that it wrote.
     pub fn write(&mut self, write: impl FnOnce(&mut Vec<u8>) -> Result<()>) -> Result<Range<usize>> {
         let start = self.bytes.len();
         write(&mut self.bytes).map(|()| start..self.bytes.len())

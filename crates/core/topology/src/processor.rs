@@ -31,7 +31,8 @@ pub trait Processor<K, V>: Send + 'static {
         record: Record<K, V>,
     ) -> Result<(), Error>;
 
-    /// Runs when a schedule is due. [`ProcessorContext::timestamp`] is the time of its clock.
+    /// Runs when a scheduled punctuation is due. [`ProcessorContext::timestamp`] is then the stream time or wall-clock time, depending on
+    /// the schedule.
     fn punctuate(
         &mut self,
         _cx: &mut ProcessorContext<'_, '_, Self::Key, Self::Value>,

@@ -24,7 +24,7 @@ impl<'a> Reader<'a> {
         self.array().map(i64::from_be_bytes)
     }
 
-    /// Bytes after their 4-byte length.
+    /// Reads a non-null byte string with a 4-byte length prefix.
     pub fn sized(&mut self) -> Option<&'a [u8]> {
         self.nullable()?
     }
@@ -51,13 +51,13 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Writes what [`Reader::nullable`] reads.
+/// Writes a byte string with a 4-byte length prefix, which is −1 for null. The inverse of [`Reader::nullable`].
 pub(crate) fn put_nullable(out: &mut Vec<u8>, bytes: Option<&[u8]>) {
     out.extend_from_slice(&bytes.map_or(-1, |bytes| bytes.len() as i32).to_be_bytes());
     out.extend_from_slice(bytes.unwrap_or_default());
 }
 
-/// Writes what [`Reader::varint_length`] reads.
+/// Writes a length as a zigzag varint. The inverse of [`Reader::varint_length`].
 pub(crate) fn put_varint_length(out: &mut Vec<u8>, length: usize) {
     let mut zigzag = (length as u64) << 1;
     while zigzag >= 0x80 {

@@ -21,7 +21,7 @@ impl Topology {
         &self.0.subtopologies
     }
 
-    /// The watermarks that a runtime has to supply.
+    /// The watermarks that this topology depends on, and that the runtime must supply to its tasks.
     pub fn watermarks(&self) -> &[WatermarkSpec] {
         &self.0.watermarks
     }
@@ -41,7 +41,7 @@ impl Topology {
         self.stores().iter().chain(self.global_stores()).find(|store| store.name == name)
     }
 
-    /// Sinks, repartition topics and changelogs, except topics that are chosen for each record.
+    /// The sink, repartition and changelog topics that the topology writes to, excluding dynamically chosen sink topics.
     pub fn written_topics(&self) -> &[String] {
         &self.0.written_topics
     }

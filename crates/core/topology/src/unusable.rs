@@ -1,4 +1,4 @@
-//! Records that do not contribute to a result as they should, and where they came from.
+//! Reports input records that a topology cannot use, such as unreadable or late ones, with their source positions.
 
 use std::fmt;
 
@@ -42,7 +42,8 @@ impl Cause {
 pub struct UnusableRecord {
     /// The reason why the record cannot be used.
     pub cause: Cause,
-    /// The source record. Without watermarks, a record that was repartitioned has its position in the repartition topic.
+    /// The input record that could not be used. In a topology without watermarks, a repartitioned record is identified by its position in
+    /// the repartition topic.
     pub record: BadRecord,
 }
 
@@ -60,12 +61,13 @@ impl fmt::Display for UnusableRecord {
     }
 }
 
-/// What an [`Accumulator`](crate::graph::Accumulator) returns, as a [`Value`], to refuse a record.
+/// The [`Value`] that an [`Accumulator`](crate::graph::Accumulator) returns to reject a record.
 ///
-/// A refusal fails the task if it merges sessions or aggregates a table, because a later update would build on the missing one.
+/// If a record is rejected while sessions are merged or a table is aggregated, the task fails instead of skipping it, because later
+/// updates would depend on the skipped one.
 #[derive(Clone)]
 pub struct Refusal {
-    /// The unchanged aggregate.
+    /// The aggregate's value before the rejected record, which it keeps.
     pub aggregate: Option<Value>,
     /// The reason why the aggregation rejected the record.
     pub cause: Cause,

@@ -17,7 +17,8 @@ impl Shard {
         request: AddPartitions,
     ) -> Decision {
         let known = match self.get(&request.transactional_id) {
-            // The prepared state is checked before the producer epoch, because the producer may already have its next epoch.
+            // If the transaction is being committed or aborted, return CONCURRENT_TRANSACTIONS before checking the producer epoch,
+            // because the producer may already use its next epoch.
             Some(known) if known.state.is_prepared() => {
                 return Decision::answer(ticket, ErrorCode::ConcurrentTransactions);
             }
@@ -51,7 +52,7 @@ impl Shard {
     }
 }
 
-/// The transaction, if it belongs to this producer.
+/// Returns the transaction if its producer id and epoch match the request's, or else the error code for the response.
 fn owned(known: Option<&Transaction>, producer: ProducerIdAndEpoch) -> Result<&Transaction, ErrorCode> {
     match known {
         Some(known) if known.producer.id != producer.id => Err(ErrorCode::InvalidProducerIdMapping),

@@ -1,4 +1,4 @@
-//! The end of a prepared transaction: all of its partitions have their marker (`prepareComplete`).
+//! Completes a prepared transaction once its markers are written to all of its partitions (Kafka's `prepareComplete`).
 
 use headwater_base::ProducerId;
 use headwater_coordinator::Ticket;
@@ -20,14 +20,14 @@ impl Shard {
             Some(known) => {
                 answered(self.write(context, known.completed(context), EventKind::Completed), ticket, ())
             }
-            // A duplicate notification that the transaction's markers are written.
+            // Ignore a duplicate notification that the transaction's markers are written.
             None => Decision::answer(ticket, ()),
         }
     }
 }
 
 impl Transaction {
-    /// The completed state that follows the prepared one.
+    /// This prepared transaction after its transition to CompleteCommit or CompleteAbort.
     pub(crate) fn completed(&self, context: &Context<'_>) -> Transaction {
         debug_assert!(self.state.is_prepared(), "a transaction cannot complete from {:?}", self.state);
         let state = match self.state {

@@ -5,13 +5,13 @@ use headwater_base::PlantedBug;
 /// The coordinator's configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionConfig {
-    /// `transaction.max.timeout.ms`.
+    /// The largest transaction timeout that a producer may request (`transaction.max.timeout.ms`).
     pub max_timeout_ms: i32,
-    /// `transactional.id.expiration.ms`.
+    /// How long an inactive transactional id is kept (`transactional.id.expiration.ms`).
     pub id_expiration_ms: i64,
-    /// `transaction.remove.expired.transaction.cleanup.interval.ms`.
+    /// How often expired transactional ids are removed (`transaction.remove.expired.transaction.cleanup.interval.ms`).
     pub id_expiration_interval_ms: i64,
-    /// A bug for the simulation to find.
+    /// A deliberately injected bug, used to check that the simulation tests detect it.
     pub planted: PlantedBug,
 }
 

@@ -1,4 +1,4 @@
-//! DescribeTransactions.
+//! Handles DescribeTransactions requests.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::describe_transactions_response::{TopicData, TransactionState};

@@ -1,4 +1,4 @@
-//! EndTxn (`endTransaction`, `endTransactionWithTV1`).
+//! Handles EndTxn requests, which commit or abort a transaction (Kafka's `endTransaction` and `endTransactionWithTV1`).
 //!
 //! Transaction protocol V1 rejects any epoch but the current one with PRODUCER_FENCED:
 //!
@@ -22,10 +22,11 @@
 //! | `CompleteAbort` | INVALID_TXN_STATE | INVALID_TXN_STATE | done already | next epoch |
 //! | `Empty` | PRODUCER_FENCED | INVALID_TXN_STATE | PRODUCER_FENCED | next epoch |
 //!
-//! A transaction that ended under V1 has not bumped the epoch, so a request with the previous epoch is from a fenced producer. Kafka
-//! treats it as a retry, and gives that producer the epoch of its successor.
+//! Ending a transaction under protocol V1 does not bump the producer epoch, so a later EndTxn with the previous epoch is from a fenced
+//! producer. Apache Kafka instead treats it as a retry, and returns the new producer's epoch to the fenced one.
 //!
-//! In both protocols, requests for a prepared transaction get CONCURRENT_TRANSACTIONS until its markers are written.
+//! In transaction protocols V1 and V2, EndTxn for a transaction in a prepare state gets CONCURRENT_TRANSACTIONS until its markers are
+//! written.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{ProducerId, planted};
@@ -86,7 +87,7 @@ impl Shard {
         let known = self.get(&request.transactional_id).filter(is_open);
         match known.map(|known| known.fenced(context, Some(request.new_producer_id))) {
             Some(Ok(next)) => answered(self.write(context, next, EventKind::TimedOut), ticket, ()),
-            // The transaction has ended in the meantime.
+            // Nothing to abort: the transaction has ended since its timeout fired.
             Some(Err(_)) | None => Decision::answer(ticket, ()),
         }
     }
@@ -116,7 +117,8 @@ impl Transaction {
         if self.producer.epoch != request.producer.epoch {
             return Err(ErrorCode::ProducerFenced);
         }
-        // A start time in the future is from another coordinator's clock, and is ignored.
+        // Detect a delayed EndTxn that may predate this transaction. Ignore a transaction start time in the future, which is from another
+        // coordinator's clock.
         let may_be_late = request.sent_after_ms < self.start_ms && self.start_ms <= wall_ms;
         match (self.state, request.committed) {
             (Ongoing, _) if may_be_late => Err(ErrorCode::ConcurrentTransactions),
@@ -134,7 +136,8 @@ impl Transaction {
             return Err(ErrorCode::ConcurrentTransactions);
         }
         let (asked, epoch) = (request.producer, self.producer.epoch.0);
-        // A retry after epoch exhaustion, where the lost response carried a new producer id.
+        // Recognize an EndTxn retry after epoch exhaustion: it has the previous producer id, because the response with the new id was
+        // lost.
         let repeated_across_ids =
             asked.id == self.previous_producer_id && asked.epoch.0 == LAST_EPOCH && epoch == 0;
         if asked.id != self.producer.id && !repeated_across_ids {
@@ -155,7 +158,7 @@ impl Transaction {
         }
     }
 
-    /// The prepared state (`prepareAbortOrCommit`).
+    /// This transaction after its transition to PrepareCommit or PrepareAbort (Kafka's `prepareAbortOrCommit`).
     pub(crate) fn ending(
         &self,
         context: &Context<'_>,

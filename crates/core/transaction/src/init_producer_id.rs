@@ -103,7 +103,7 @@ impl Transaction {
     ) -> Outcome<(ProducerIdAndEpoch, ProducerEpoch)> {
         let epoch = self.producer.epoch;
         if self.producer.is_exhausted() {
-            // Kafka throws an exception for an exhausted producer epoch, which maps to this error code.
+            // Return UNKNOWN_SERVER_ERROR for an exhausted producer epoch, to match the exception that Kafka throws.
             return Err(ErrorCode::UnknownServerError.into());
         }
         let next = ProducerIdAndEpoch::new(self.producer.id, epoch.0 + 1);

@@ -86,7 +86,7 @@ pub struct EndTransaction {
     pub client_version: i16,
     /// An unused producer id, supplied after [`Refusal::NeedsProducerId`].
     pub new_producer_id: Option<ProducerId>,
-    /// The request was sent after this time of the wall clock.
+    /// A lower bound on the wall-clock time at which the client sent the request, used to detect a delayed EndTxn.
     pub sent_after_ms: i64,
 }
 
@@ -106,7 +106,7 @@ pub struct AbortTimedOut {
 pub struct MarkersWritten {
     /// `transactional.id`.
     pub transactional_id: String,
-    /// The producer of the markers.
+    /// The producer id and epoch with which the transaction markers were written.
     pub producer: ProducerIdAndEpoch,
 }
 
@@ -138,7 +138,7 @@ pub enum Effect {
 pub struct WriteMarkers {
     /// `transactional.id`.
     pub transactional_id: Arc<str>,
-    /// The producer of the markers.
+    /// The producer id and epoch to write in the transaction markers.
     pub producer: ProducerIdAndEpoch,
     /// True for commit markers, false for abort markers.
     pub committed: bool,
@@ -150,13 +150,14 @@ pub struct WriteMarkers {
 /// A change to state that is not stored in the log.
 #[derive(Clone, Debug)]
 pub enum Soft {
-    /// Fields that records omit: the last epoch always, and the previous producer id at `transaction.version` 0.
+    /// Sets the transaction fields that the transaction log does not store: the last producer epoch and, at `transaction.version` 0, the
+    /// previous producer id.
     Unwritten {
         /// The transactional id.
         id: Arc<str>,
-        /// See [`crate::Transaction::last_epoch`].
+        /// The producer's epoch before the last bump; see [`crate::Transaction::last_epoch`].
         last_epoch: ProducerEpoch,
-        /// See [`crate::Transaction::previous_producer_id`].
+        /// The producer id before the last state change; see [`crate::Transaction::previous_producer_id`].
         previous_producer_id: ProducerId,
     },
     /// Sets a deadline in monotonic milliseconds, or cancels it.

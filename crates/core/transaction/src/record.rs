@@ -46,7 +46,8 @@ impl TransactionRecord {
         Self { id: id.to_owned(), value: None }
     }
 
-    /// The tombstone of the empty id, which no producer can have. Apache Kafka replays it without effect too, and compaction removes it.
+    /// A no-op record: the tombstone of the empty transactional id, which no producer can have. Apache Kafka also replays it without
+    /// effect, and compaction removes it.
     pub(crate) fn no_op() -> Self {
         Self::tombstone("")
     }

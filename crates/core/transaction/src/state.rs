@@ -19,7 +19,7 @@ pub struct Shard {
 }
 
 impl Shard {
-    /// The transaction of an id.
+    /// Looks up the transaction state of a transactional id.
     #[must_use]
     pub fn get(&self, id: &str) -> Option<&Transaction> {
         self.transactions.get(id)
@@ -30,7 +30,7 @@ impl Shard {
         self.transactions.values()
     }
 
-    /// Writes the next state of a transaction; one that is prepared gets its markers as soon as that is committed.
+    /// Appends a transaction's new state to the log. For a prepared state, the markers are sent as soon as that record is committed.
     pub(crate) fn write(&self, context: &Context<'_>, next: Transaction, kind: EventKind) -> Decision {
         let was_ongoing = self.get(&next.id).is_some_and(|known| known.state == TransactionState::Ongoing);
         let timer = |at_ms| Soft::Timer(TimerKey::Transaction(Arc::clone(&next.id)), at_ms);
@@ -74,7 +74,7 @@ pub(crate) fn server_version(context: &Context<'_>) -> i16 {
     context.image.features.level("transaction.version")
 }
 
-/// Adds the response to a decision.
+/// Returns the coordinator's decision with `answer` as the response to the request that `ticket` identifies.
 pub(crate) fn answered<A: Send + 'static>(decision: Decision, ticket: Ticket<A>, answer: A) -> Decision {
     Decision { replies: vec![ticket.reply(answer)], ..decision }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 pub enum TimerKey {
     /// The timeout of an open transaction.
     Transaction(Arc<str>),
-    /// The markers of a transaction that another coordinator prepared have to be written.
+    /// The timer that resends the markers of a transaction that a previous coordinator prepared.
     Markers(Arc<str>),
     /// The periodic check for expired transactional ids.
     ExpiredIds,

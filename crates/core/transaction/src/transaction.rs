@@ -26,7 +26,7 @@ impl ProducerIdAndEpoch {
         Self { id, epoch: ProducerEpoch(epoch) }
     }
 
-    /// Whether there is no epoch left for a next producer of this id.
+    /// Whether this producer id has reached the highest epoch that a client may use.
     #[must_use]
     pub fn is_exhausted(self) -> bool {
         self.epoch.0 >= LAST_EPOCH

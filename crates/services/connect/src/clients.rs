@@ -24,7 +24,8 @@ impl ClientSettings {
     ) -> Result<Self> {
         let mut overrides = defaults(worker, connector, role);
         let own = connector.overrides(role);
-        // The worker's credentials must not go to a cluster that a REST caller names.
+        // On a restricted worker, do not inherit the worker's client settings if the connector overrides `bootstrap.servers`: its
+        // credentials must not go to a cluster that a REST caller chooses.
         let base = match own.get("bootstrap.servers").filter(|_| worker.is_restricted()) {
             Some(servers) => {
                 BaseConfig::from_properties(&properties([("bootstrap.servers", servers.as_str())]))
@@ -61,7 +62,7 @@ impl ClientSettings {
 
 fn defaults(worker: &WorkerConfig, connector: &ConnectorConfig, role: &str) -> Properties {
     match role {
-        // Each request waits for a sync, so small batches would limit the rate.
+        // Use large producer batches, because each Produce request waits for an fsync and small batches would limit throughput.
         "producer" => properties([("batch.size", "262144"), ("buffer.memory", "16777216")]),
         "consumer" => properties([
             ("group.id", format!("connect-{}", connector.name()).as_str()),

@@ -31,7 +31,7 @@ impl Part {
         }
     }
 
-    /// The stage in a dead letter's headers.
+    /// The name of this converter's processing stage, for the headers of a dead-letter record.
     pub(crate) fn stage(self) -> &'static str {
         match self {
             Self::Key => "KEY_CONVERTER",
@@ -41,7 +41,7 @@ impl Part {
     }
 }
 
-/// A class of converters.
+/// A converter implementation: either self-contained or backed by a Schema Registry.
 #[derive(Clone, Copy)]
 pub(crate) enum Class {
     Local(&'static Plugin<dyn Converter>),
@@ -49,7 +49,7 @@ pub(crate) enum Class {
 }
 
 impl Class {
-    /// The classes for keys and values, or for headers.
+    /// The available converter classes for `part`: the header converters, or the key and value converters.
     pub(crate) fn all(part: Part) -> Vec<Self> {
         match part {
             Part::Header => converters::HEADER.iter().map(Self::Local).collect(),
@@ -97,7 +97,7 @@ enum Instance {
     Registry(Box<RegistryConverter>),
 }
 
-/// The converter of one part of a task's records.
+/// A task's key, value or header converter.
 pub(crate) struct TaskConverter {
     pub(crate) part: Part,
     pub(crate) class: &'static str,
@@ -148,7 +148,7 @@ impl TaskConverter {
     }
 }
 
-/// The settings of the converter that a connector names; none if it uses the worker's.
+/// The setting definitions of the converter class that a connector configures; empty if it uses the worker's converter.
 pub(crate) fn definition(
     worker: &WorkerConfig,
     connector: &Properties,
@@ -164,7 +164,8 @@ pub(crate) fn definition(
     })
 }
 
-/// As in Kafka, the settings come from where the class is named: the connector, or else the worker.
+/// Creates a key, value or header converter. As in Kafka, it uses the connector's converter settings if the connector sets the class, and
+/// otherwise the worker's.
 pub(crate) fn create(worker: &WorkerConfig, connector: &Properties, part: Part) -> Result<TaskConverter> {
     let prefix = format!("{}.", part.setting());
     let (name, mut settings) = match connector.get(part.setting()) {

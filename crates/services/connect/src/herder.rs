@@ -27,7 +27,7 @@ struct LocalTask {
     running: Option<Id>,
 }
 
-/// The leader's work for one version of a connector.
+/// The background job and the status that the group leader keeps for one version of a connector's configuration.
 struct LocalConnector {
     version: u64,
     status: Arc<LiveStatus>,
@@ -42,7 +42,7 @@ pub(crate) struct Herder {
 }
 
 impl Herder {
-    /// Returns after `stop`, when all tasks have ended.
+    /// Runs the herder's reconciliation loop until `stop` is cancelled and all tasks have ended.
     pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) {
         let (mut configs, mut assignment) =
             (worker.configs.table.state.subscribe(), worker.assignment.subscribe());
@@ -183,13 +183,14 @@ impl Herder {
             }
         }
         if let Some(connector) = self.connectors.get_mut(name).filter(|it| applies(None, &it.status)) {
-            // No stored connector has version 0, so this forces a restart.
+            // Force a restart of the connector by setting its version to 0, which no stored connector has.
             connector.version = 0;
         }
     }
 }
 
-/// A task whose settings are out of date does not start or resume. It stays paused until the leader's new task configurations replace it.
+/// Decides whether a task runs or pauses. A task with outdated settings does not start or resume until the leader's new task
+/// configurations replace it.
 fn next_command(connector: &StoredConnector, current: Command) -> Command {
     match connector.target {
         TargetState::Paused => Command::Pause,

@@ -1,4 +1,5 @@
-//! The worker that serves the REST API. The service starts it at the first write, or when its config topic exists.
+//! The Connect worker that serves the REST API. It is started by the first request that changes something, or as soon as its config topic
+//! exists.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -22,7 +23,8 @@ use crate::settings::{Mode, WorkerConfig};
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
 
-/// How long a request waits for the worker's start or its group. Shorter than the host's limit, so that the response names the cause.
+/// How long a request waits for the worker to start or join its group. It is shorter than the HTTP request timeout, so that the error
+/// response can name the cause.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a read waits for other workers' writes before it uses what this worker has.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -125,7 +127,7 @@ impl Instance {
         })
     }
 
-    /// Creates the default directory for files, so that the directory that a refusal names exists.
+    /// Creates the default directory for connectors' files, so that it exists when a path error refers the user to it.
     pub(crate) fn prepare_files_directory(&self) {
         if let FileAccess::Restricted { allowed, .. } = &self.config.files
             && let Some(directory) = allowed.first().filter(|_| self.config.settings.is_null("allowed.paths"))

@@ -14,7 +14,8 @@ use crate::store::configs::{Configs, StoredConnector, TargetState, fencing_entry
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
 
-/// Runs for one version of a connector. It returns when there is nothing more to do, or the connector has failed.
+/// Generates task configurations and fences old producers for one version of a connector. Returns when no work remains or the connector
+/// has failed.
 pub(crate) async fn run(
     worker: Arc<Worker>,
     name: String,
@@ -39,7 +40,8 @@ pub(crate) async fn run(
     let mut backoff = Backoff::default();
     loop {
         let round = async {
-            // Tasks that exist already can run while the external system cannot be asked for new ones.
+            // Fence old producers first, so that existing tasks can run even if an outage of the external system prevents generating new
+            // task configurations.
             fence(&worker, &name, &connector).await?;
             configure_tasks(&worker, &name, &stored, &connector, &status).await?;
             fence(&worker, &name, &connector).await
@@ -114,8 +116,8 @@ pub(crate) fn needs_fencing(worker: &Worker, connector: &StoredConnector) -> boo
     worker.config.is_exactly_once() && connector.awaits_fencing && !is_sink
 }
 
-/// Fences all producers of the previous task configurations, and records that. A new task fences only its own predecessor, but it
-/// may have taken over the source partitions of any.
+/// Fences the producers of all of a connector's previous tasks, and records the fencing. A new task fences only the task with the same
+/// id, but may have taken over source partitions from any of them.
 pub(crate) async fn fence(worker: &Worker, name: &str, connector: &ConnectorConfig) -> Result<()> {
     let (stored, previous_count) =
         worker.configs.table.read(|it| (it.connectors.get(name).cloned(), it.task_counts.get(name).copied()));

@@ -22,7 +22,7 @@
 //! - Messages pass through a connector's secrets before they reach a log, a status or a response.
 //! - The service has no connection, thread, topic or group before its first use, unless it has Java plugins.
 //!
-//! **It does not know** any connector other than through `headwater-connector-api`, or the broker other than through the client.
+//! Connectors are accessed only through `headwater-connector-api`, and the broker only through the Kafka client.
 
 mod clients;
 mod config;

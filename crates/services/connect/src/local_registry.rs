@@ -26,8 +26,8 @@ impl LocalRegistry {
         Some(Self { url: context.url_of("registry")?.parse().ok()?, trust, user_info })
     }
 
-    /// Completes the settings of a converter that names this registry or none. The services' credentials are used only with the
-    /// host's own URL and CAs, so a connector cannot direct them elsewhere.
+    /// Adds the local Schema Registry's connection settings to a converter that uses this registry or has no registry URL. The services'
+    /// credentials are added only together with the local URL and CAs, so a connector cannot send them elsewhere.
     pub(crate) fn complete(&self, settings: &mut Properties) {
         if settings.get(URL).is_some_and(|url| !self.is_at(url)) {
             return;

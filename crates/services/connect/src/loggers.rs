@@ -7,7 +7,7 @@ use headwater_host::platform::connect::LoggerLevel;
 use jiff::Timestamp;
 
 const ROOT: &str = "root";
-/// Our loggers, each with the Java package whose level it takes.
+/// Pairs of a Headwater logger and the Java package whose log level also applies to it.
 const KNOWN: [(&str, &str); 3] = [
     ("headwater_connect", "org.apache.kafka.connect"),
     ("headwater_client", "org.apache.kafka.clients"),
@@ -17,7 +17,7 @@ const KNOWN: [(&str, &str); 3] = [
 const MAX_LOGGERS: usize = 1000;
 pub(crate) const LEVELS: [&str; 8] = ["OFF", "FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE", "ALL"];
 
-/// The program's access to its log. Levels have Kafka's names, from `FATAL` to `TRACE`.
+/// Callbacks that read and set the process's log levels. Levels use Kafka's names, from `FATAL` to `TRACE`.
 #[derive(Clone, Copy, Debug)]
 pub struct LogControl {
     pub root_level: fn() -> &'static str,
@@ -28,7 +28,7 @@ pub struct LogControl {
 static CONTROL: OnceLock<LogControl> = OnceLock::new();
 static CHANGED: Mutex<BTreeMap<String, LoggerLevel>> = Mutex::new(BTreeMap::new());
 
-/// Lets the REST API change the levels of this process's log. The first call counts.
+/// Lets the REST API change this process's log levels. Only the first call has an effect.
 pub fn control_log(control: LogControl) {
     CONTROL.get_or_init(|| control);
 }

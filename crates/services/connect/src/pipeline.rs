@@ -1,6 +1,6 @@
 //! Applies the transforms and converters to each record between a connector and Kafka.
 //!
-//! Each record uses some of tokio's budget, so that a large batch does not delay requests and the herder.
+//! Each record consumes tokio's cooperative scheduling budget, so that a large batch does not delay REST requests and the herder.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use crate::config::ConnectorConfig;
 use crate::converters::{self, Part, TaskConverter};
 use crate::settings::WorkerConfig;
 
-/// Why a record did not get through, with the stage and class for a dead letter's headers.
+/// A record's processing error, with the failed stage and class for the dead-letter headers.
 pub(crate) struct StageError {
     pub stage: &'static str,
     pub class: &'static str,
@@ -103,7 +103,7 @@ impl Pipeline {
         Ok(())
     }
 
-    /// A sink record, unless a transform drops it.
+    /// Deserializes and transforms a consumed record for a sink; `None` if a transform drops it.
     pub(crate) async fn decode(
         &mut self,
         topic: &Arc<str>,
@@ -122,14 +122,15 @@ impl Pipeline {
         self.transform(record)
     }
 
-    /// The key and value of a record that a source has written.
+    /// Deserializes the key and value of a record that a source connector has produced.
     pub(crate) async fn read(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Record> {
         consume_budget().await;
         let key = self.key.deserialize(consumed, consumed.key()).await?;
         Ok(Record::new(consumed.topic, key, self.value.deserialize(consumed, consumed.value()).await?))
     }
 
-    /// What [`Self::read`] would return for a source record, unless a transform drops it.
+    /// Transforms, serializes and deserializes a source record, giving what [`Self::read`] would return for it; `None` if a transform
+    /// drops it.
     pub(crate) async fn read_back(&mut self, record: Record) -> Result<Option<Record>> {
         consume_budget().await;
         let Some(record) = self.transform(record).map_err(|failure| failure.error)? else { return Ok(None) };

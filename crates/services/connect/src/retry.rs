@@ -17,12 +17,12 @@ const MIN_DELAY: Duration = Duration::from_millis(10);
 pub(crate) struct Backoff {
     outage_start: Option<Instant>,
     delays: Option<Delays>,
-    /// In this outage, a step after the start has failed, so a successful start does not end it.
+    /// Whether the task has failed after starting during this outage. A successful start then does not count as recovery.
     pub has_failed_after_start: bool,
 }
 
 impl Backoff {
-    /// The pause before the next attempt, or the error with which to fail. The status shows why it is retried.
+    /// Returns the backoff before the next retry, or the error if it must not be retried. Records the cause in the status.
     pub(crate) fn after(
         &mut self,
         connector: &ConnectorConfig,
@@ -41,7 +41,7 @@ impl Backoff {
         Ok(delays.next_delay().max(MIN_DELAY))
     }
 
-    /// Shows the cause in the status. Returns the error with which to fail after `errors.retry.timeout`.
+    /// Records an outage's cause in the status. Returns a fatal error once the outage has lasted for `errors.retry.timeout`.
     pub(crate) fn note_outage(
         &mut self,
         connector: &ConnectorConfig,

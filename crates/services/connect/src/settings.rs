@@ -71,13 +71,14 @@ pub(crate) const ROWS: &[Definition] = &[
 /// How a worker was started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mode {
-    /// As a service of the host: distributed, with restricted access to files.
+    /// The Connect worker runs in Headwater's service host, in distributed mode and with restricted file access.
     Service,
-    /// By `connect-distributed`.
+    /// The worker was started by the `connect-distributed` command.
     Distributed,
     /// By `connect-standalone`: no group, configurations in memory, offsets in a file.
     Standalone,
-    /// For one connector of a command: configurations in memory, offsets in a topic, and a group that chooses one process.
+    /// The worker runs a connector inside a CLI command. Configurations are in memory, offsets are in a topic, and group membership
+    /// selects the one process that runs it.
     Embedded,
 }
 
@@ -91,7 +92,8 @@ pub(crate) struct WorkerConfig {
 }
 
 impl WorkerConfig {
-    /// `default_directory` is allowed to the service's connectors unless `allowed.paths` is set.
+    /// Creates the worker configuration. In service mode, connectors may access files in `default_directory` unless `allowed.paths` is
+    /// set.
     pub(crate) fn new(
         mode: Mode,
         settings: Settings,

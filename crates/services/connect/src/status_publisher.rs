@@ -1,7 +1,7 @@
 //! Writes the statuses of this worker's connectors and tasks to the status topic.
 //!
-//! The publisher compares what runs here with what the topic says, and writes the difference. So a write that was lost, or that
-//! an earlier owner of a task overwrote, is repaired in the next round.
+//! The publisher periodically compares this worker's connector and task states with the status topic, and writes those that differ. This
+//! repairs a status that was lost, or overwritten by a task's previous worker.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

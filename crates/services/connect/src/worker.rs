@@ -16,13 +16,13 @@ use crate::store::offsets::{ConnectorOffsets, OffsetStore};
 use crate::store::statuses::{RunState, Status, Statuses, Subject};
 use crate::store::{self, Table, TaskId, startup};
 
-/// This worker's share of the work.
+/// The result of the last Connect rebalance for this worker: its tasks, the generation and the leader.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Assignment {
     /// Incremented whenever the assignment changes.
     pub epoch: u64,
     pub generation: i32,
-    /// False before the first rebalance and after the membership was lost.
+    /// Whether the worker is a member of the Connect group; false before the first rebalance and after the membership was lost.
     pub is_member: bool,
     pub is_leader: bool,
     /// The URL of the leader's REST API.
@@ -38,7 +38,7 @@ pub(crate) struct Worker {
     pub config: Arc<WorkerConfig>,
     /// The worker id: `HOST:PORT` of its REST API.
     pub id: String,
-    /// The URL of its REST API; empty if it has none.
+    /// The URL of this worker's REST API; empty if the worker has none.
     pub url: String,
     pub base: BaseConfig,
     pub admin: SharedAdmin,
@@ -54,7 +54,7 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// Creates the topics that do not exist, and reads them.
+    /// Opens the worker's config, offset and status stores, creating their topics if they do not exist.
     pub(crate) async fn open(config: Arc<WorkerConfig>, base: BaseConfig, id: String) -> Result<Self> {
         let topic = |kind| store::topic(&base, &config, kind, config.text(&format!("{kind}.storage.topic")));
         let admin = base.admin().client_id("headwater-connect").build().map_err(connect_error)?;
@@ -90,7 +90,7 @@ impl Worker {
             base,
             config,
         };
-        // Requests from before the start are obsolete.
+        // Discard the restart and log level requests that were written before this worker started.
         worker.take_requests();
         Ok(worker)
     }
@@ -122,7 +122,7 @@ impl Worker {
             return self.snapshot(&live);
         }
         let stored = self.statuses.read(|stored| stored.statuses.get(subject).cloned()).unwrap_or_default();
-        // A killed worker could not report its tasks as UNASSIGNED.
+        // Report a lost worker's tasks as UNASSIGNED, because a killed worker cannot write that status itself.
         let is_waiting =
             matches!(subject, Subject::Task(id) if self.assignment.borrow().waiting.contains(id));
         if is_waiting { Status { state: RunState::Unassigned, ..stored } } else { stored }
@@ -160,7 +160,8 @@ impl Worker {
 
     pub(crate) fn connector_offsets(&self, connector: &ConnectorConfig) -> Result<ConnectorOffsets> {
         let of_worker = Arc::clone(&self.offsets);
-        // A transaction cannot write its offsets to another cluster than its records.
+        // With exactly-once support, store the offsets in the cluster that the producer writes to, because a transaction cannot span
+        // clusters.
         let is_remote = self.config.is_exactly_once()
             && connector.overrides("producer").contains_key("bootstrap.servers");
         let topic = connector.source.offsets_topic.as_deref().unwrap_or(of_worker.topic());

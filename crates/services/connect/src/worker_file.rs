@@ -1,6 +1,7 @@
 //! `connect-standalone` and `connect-distributed`: a worker alone in its process, configured by Kafka's worker file.
 //!
-//! A setting that restricts access and that we do not have is refused. Other unknown settings get a warning.
+//! A worker file is rejected if it enables an access restriction that Headwater does not implement. Other unknown settings only cause a
+//! warning.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -25,7 +26,7 @@ const GROUP_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 /// The settings that restrict access, each with the value that turns it off.
 const RESTRICTIONS: [(&str, &str); 5] = [
     ("rest.extension.classes", ""),
-    // Confluent's worker installs the authentication of its REST API with this setting.
+    // Listed as a restriction because Confluent's worker installs its REST API authentication with this setting.
     ("rest.servlet.initializor.classes", ""),
     ("ssl.client.auth", "none"),
     ("listeners.https.ssl.client.auth", "none"),
@@ -99,7 +100,7 @@ fn check(plugins: &'static [Plugin], options: &Options, mode: Mode) -> Result<Wo
     if has_java {
         java::class_path(&config)?;
     }
-    // With Java plugins, a converter may be one of them.
+    // Validate the default converters. If Java plugins are configured, skip unknown classes, which may be among those plugins.
     for part in Part::ALL
         .into_iter()
         .filter(|part| !has_java || Class::find(config.text(part.setting()), *part).is_some())
@@ -176,7 +177,8 @@ pub(crate) fn is_client_setting(key: &str) -> bool {
     STARTS.iter().any(|start| key.starts_with(start))
 }
 
-/// Without `listeners`, Kafka listens on every interface, and we only on the loopback address.
+/// Translates `listeners` into the service host's settings. The default is the loopback address, whereas Kafka listens on every
+/// interface.
 fn listen(file: &mut Properties, settings: &mut Properties) -> Result<(), String> {
     let mut set =
         |name: &str, value: &str| settings.insert(format!("headwater.services.{name}"), value.to_owned());

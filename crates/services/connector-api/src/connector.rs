@@ -28,8 +28,8 @@ pub trait Connector: Send + Sync {
         false
     }
 
-    /// The class of the key, value and header converters that the connector's settings do not name, in place of the worker's. For
-    /// a connector whose records are bytes already.
+    /// The default class for the key, value and header converters, which overrides the worker's. Intended for connectors whose records
+    /// are already serialized.
     fn default_converter(&self) -> Option<&'static str> {
         None
     }

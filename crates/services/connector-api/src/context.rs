@@ -23,11 +23,11 @@ pub struct Progress {
 /// What a task has reported for its status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// See [`Context::set_progress`].
+    /// The snapshot progress set by [`Context::set_progress`].
     pub progress: Option<Progress>,
-    /// See [`Context::set_gauge`].
+    /// The gauge values set by [`Context::set_gauge`], by name.
     pub gauges: BTreeMap<&'static str, i64>,
-    /// See [`Context::warn`].
+    /// The warning messages added by [`Context::warn`].
     pub warnings: Vec<String>,
 }
 
@@ -81,7 +81,8 @@ impl Context {
         })
     }
 
-    /// The first error of [`Self::allowed_path`]. It tells a refused path from the other problems of a validation.
+    /// The first error that [`Self::allowed_path`] returned, which lets the worker distinguish a forbidden file path from other
+    /// validation problems.
     #[must_use]
     pub fn path_refusal(&self) -> Option<&str> {
         self.path_refusal.get().map(String::as_str)
@@ -107,12 +108,13 @@ impl Context {
         self.warnings().add(Kind::Other, message.into());
     }
 
-    /// As [`Self::warn`], for data that the destination may lack. The status shows these warnings first, and others never displace them.
+    /// Warns, like [`Self::warn`], that data may be missing from the destination. The status shows these warnings first, and others never
+    /// displace them.
     pub fn warn_of_gap(&self, message: impl Into<String>) {
         self.warnings().add(Kind::Gap, message.into());
     }
 
-    /// For the worker: the warnings since the last call, including those that the status has no room for.
+    /// Takes the connector's warnings since the last call, for the worker to log. Includes warnings that did not fit into the status.
     #[must_use]
     pub fn take_unlogged_warnings(&self) -> Vec<String> {
         self.warnings().take_unlogged()
@@ -124,13 +126,13 @@ impl Context {
         *self.retrying.lock().unwrap_or_else(PoisonError::into_inner) = cause;
     }
 
-    /// See [`Self::set_retrying`].
+    /// The error that the task is currently retrying, as set by [`Self::set_retrying`].
     #[must_use]
     pub fn retrying(&self) -> Option<ConnectError> {
         self.retrying.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// What was reported so far.
+    /// The progress, gauges and warnings that the task has reported so far.
     #[must_use]
     pub fn report(&self) -> Report {
         let warnings = self.warnings().shown();

@@ -29,7 +29,7 @@ impl FilePath {
     pub fn read(&self, context: &Context, max_bytes: u64) -> Result<Vec<u8>, ConfigProblem> {
         let path = self.resolve(context)?;
         let mut bytes = Vec::new();
-        // Opening a pipe could block forever.
+        // Check that the path is a regular file before opening it, because opening a pipe could block forever.
         let read =
             path.metadata().and_then(|metadata| match metadata.is_file() && metadata.len() <= max_bytes {
                 true => File::open(&path)?.take(max_bytes).read_to_end(&mut bytes),
@@ -41,7 +41,7 @@ impl FilePath {
         Ok(bytes)
     }
 
-    /// A problem of the setting that has this path.
+    /// Creates a validation error for the setting that contains this file path.
     pub fn invalid(&self, reason: impl fmt::Display) -> ConfigProblem {
         self.0.invalid(reason)
     }

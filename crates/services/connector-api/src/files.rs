@@ -5,25 +5,26 @@ use std::path::{Component, Path, PathBuf};
 
 use headwater_connect_data::{ConnectError, Result};
 
-/// The setting that a refusal tells the operator to change.
+/// The name of the setting for allowed directories, which path errors tell the operator to change.
 const SETTING: &str = "headwater.connect.allowed.paths";
 
 /// The files that connectors may read and write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileAccess {
-    /// Every file of the process, as in Kafka Connect. For a worker that runs from Kafka's own worker file.
+    /// Connectors may access any file that the process can, as in Kafka Connect. Used for a worker that is configured by a Kafka worker
+    /// properties file.
     Unrestricted,
     /// Connectors may access only files below the allowed directories.
     Restricted {
-        /// A relative path is resolved against the first of these.
+        /// The allowed directories. A relative path is resolved against the first one.
         allowed: Vec<PathBuf>,
-        /// Never allowed, even below an allowed directory: the node's log directories.
+        /// Directories that connectors may never access, even inside an allowed directory. These are the node's log directories.
         denied: Vec<PathBuf>,
     },
 }
 
 impl FileAccess {
-    /// Only the files below one directory.
+    /// Restricts a connector's file access to one directory tree.
     pub fn within(directory: impl Into<PathBuf>) -> Self {
         Self::Restricted { allowed: vec![directory.into()], denied: Vec::new() }
     }
@@ -37,7 +38,7 @@ impl FileAccess {
         let is_below = |real: &Path, directories: &[PathBuf]| {
             directories.iter().any(|it| real_path(it).is_ok_and(|directory| real.starts_with(directory)))
         };
-        // One message for every cause, so that it does not tell which files exist elsewhere.
+        // Use the same error message for every cause, so that it does not reveal which files exist outside the allowed directories.
         match allowed.first().map(|base| real_path(&base.join(path))) {
             Some(Ok(real)) if is_below(&real, allowed) && !is_below(&real, denied) => Ok(real),
             Some(_) => {
@@ -56,7 +57,7 @@ impl FileAccess {
     }
 }
 
-/// An absolute path without links. The part that does not exist may have only plain names.
+/// Makes a path absolute and resolves its symbolic links. The part that does not exist yet must not contain `..`.
 fn real_path(path: &Path) -> io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
     // A dangling link counts as existing, and then fails to resolve: creating the file would follow it.

@@ -13,7 +13,7 @@
 //! - A sink reports records as durable only if they are. A bad record is reported and does not affect the others.
 //! - A connector does not block its thread, opens files only through [`Context::allowed_path`], and puts no password into a message.
 //!
-//! What it does not know: Kafka's clients, the worker, and any connector.
+//! This crate does not depend on Kafka clients, the worker, or any connector.
 
 #![warn(missing_docs)]
 

@@ -3,7 +3,7 @@
 /// The number of significant decimal digits that identifies every `f64`.
 const MAX_FLOAT_DIGITS: usize = 17;
 
-/// The first number in valid JSON that would change as an `i64` or an `f64`.
+/// Finds the first number in valid JSON text that would lose precision if parsed as an `i64` or an `f64`.
 #[must_use]
 pub fn first_inexact_number(json: &str) -> Option<&str> {
     let mut rest = json;
@@ -38,7 +38,7 @@ fn is_exact(number: &str) -> bool {
     }
     let Ok(float) = number.parse::<f64>() else { return false };
     let digits = significant_digits(number);
-    // Some programs print a float with more digits than it needs, such as 0.10000000000000001.
+    // Also accept a float that is printed with more digits than necessary, such as 0.10000000000000001, as some programs do.
     digits == significant_digits(&format!("{float:e}"))
         || (1..=MAX_FLOAT_DIGITS).contains(&digits.len())
             && digits == significant_digits(&format!("{float:.*e}", digits.len() - 1))

@@ -63,7 +63,7 @@ impl Fields {
         Some(Self(value.as_object()?.iter().map(|(name, value)| (name.clone(), value.clone())).collect()))
     }
 
-    /// A JSON object. It may have another order of fields; `Display` keeps the order.
+    /// Converts the source partition or offset to a JSON object, which may reorder its fields. `Display` keeps their order.
     #[must_use]
     pub fn to_json(&self) -> Value {
         Value::Object(self.0.iter().cloned().collect())

@@ -19,7 +19,7 @@ impl Problem {
         Self { setting: setting.into(), message: message.into(), is_warning: false }
     }
 
-    /// A finding that is only shown.
+    /// Creates a warning about a setting. It is shown to the user but does not fail validation.
     pub fn warning(setting: impl Into<String>, message: impl Into<String>) -> Self {
         Self { is_warning: true, ..Self::error(setting, message) }
     }

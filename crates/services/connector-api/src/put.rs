@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 use crate::reporter::ReporterRecord;
 use crate::sink::{Durable, Partition};
 
-/// The name of [`PutContext`] in a sink that only reports bad records.
+/// An alias of [`PutContext`] for sinks that use it only to report bad records.
 pub type BadRecords = PutContext;
 
 /// What the worker provides during a `put`.
@@ -50,13 +50,13 @@ impl PutContext {
         if self.is_tolerant { Ok(()) } else { Err(ConnectError::data(message.as_str())) }
     }
 
-    /// Has the worker write to a reporter topic before it commits the record at `index`.
+    /// Queues a record for a reporter topic. The worker writes it before it commits the offset of the input record at `index`.
     pub fn publish(&mut self, index: usize, record: ReporterRecord) {
         self.reporter_records.push((index, record));
     }
 
-    /// The first `count` records, and all records of earlier puts, are durable or reported. The worker commits them even if this
-    /// `put` fails.
+    /// Declares that the first `count` records, and all records of earlier puts, are durable or reported as bad. The worker commits their
+    /// offsets even if this `put` fails.
     pub fn acknowledge(&mut self, count: usize) {
         self.acknowledged = self.acknowledged.max(count);
     }
@@ -76,7 +76,8 @@ impl PutContext {
         Durable::Unchanged
     }
 
-    /// Waits before a retry. The worker takes over a wait that exceeds the time budget, and [`Self::should_yield`] is then true.
+    /// Waits `delay` before a retry. If that would exceed the `put`'s time budget, returns at once and leaves the wait to the worker;
+    /// [`Self::should_yield`] is then true.
     pub async fn back_off(&mut self, delay: Duration) {
         let end = Instant::now() + delay;
         match self.deadline {
@@ -95,7 +96,7 @@ impl PutContext {
     }
 }
 
-/// The methods that the worker and tests call.
+/// The methods with which the worker and tests set up a `PutContext` and read its results.
 impl PutContext {
     /// A context without a time budget. `is_tolerant` is `errors.tolerance=all`.
     #[must_use]
@@ -103,7 +104,7 @@ impl PutContext {
         Self { is_tolerant, ..Self::default() }
     }
 
-    /// Adds a time budget, which starts now.
+    /// Sets the deadline of the sink's `put` call to `budget` from now.
     #[must_use]
     pub fn with_budget(self, budget: Duration) -> Self {
         Self { deadline: Some(Instant::now() + budget), ..self }
@@ -120,19 +121,19 @@ impl PutContext {
         self.bad_records.iter().map(|(index, message)| (*index, message.as_str()))
     }
 
-    /// See [`Self::publish`].
+    /// The reporter topic records queued by [`Self::publish`], each with the index of its sink record.
     #[must_use]
     pub fn reporter_records(&self) -> &[(usize, ReporterRecord)] {
         &self.reporter_records
     }
 
-    /// See [`Self::acknowledge`].
+    /// The number of records that the sink has acknowledged with [`Self::acknowledge`].
     #[must_use]
     pub fn acknowledged(&self) -> usize {
         self.acknowledged
     }
 
-    /// See [`Self::defer`].
+    /// Whether the sink ended the `put` early with [`Self::defer`].
     #[must_use]
     pub fn is_deferred(&self) -> bool {
         self.is_deferred

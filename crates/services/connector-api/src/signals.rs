@@ -1,15 +1,16 @@
 //! Signals that a source task receives through a topic.
 
-/// The topic that the worker reads for a task.
+/// The signal topic that the worker consumes on behalf of a task, with the record key to select and the start position.
 #[derive(Clone, Debug)]
 pub struct SignalTopic {
     /// The signal topic's name.
     pub name: String,
-    /// Records with another key are for other connectors.
+    /// The record key of this connector's signals. Records with another key are for other connectors.
     pub key: String,
-    /// The [`Signal::position`] that the task has stored.
+    /// The task's stored position in the signal topic; see [`Signal::position`].
     pub position: Option<String>,
-    /// Without a position, reading starts at the committed offsets of this group, which a Java connector may have used.
+    /// The consumer group, possibly of an earlier Java connector, whose committed offsets give the start in the signal topic if the task
+    /// has no stored position.
     pub group: String,
 }
 

@@ -18,7 +18,8 @@ pub trait SinkConnector: Connector {
     /// Connects and returns a task. The worker calls it again after an outage, and then repeats what was not durable.
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>>;
 
-    /// Connects for a comparison of the topics with the tables. None if the connector does not support that.
+    /// Connects to the sink's database so that its tables can be verified against the topics. `None` if the connector does not support
+    /// verification.
     async fn tables(
         &self,
         _properties: &Properties,
@@ -65,12 +66,13 @@ pub struct Partition {
     pub index: i32,
 }
 
-/// What a sink that relies on offsets must know about a topic: they start again if it is recreated.
+/// A consumed topic's name, id and partition count. A sink that relies on offsets needs them, because offsets restart when the topic is
+/// recreated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicInfo {
     /// The topic that is consumed, before any transform.
     pub name: String,
-    /// Its id, which is new if it is recreated.
+    /// The topic id, which changes if the topic is recreated.
     pub id: String,
     /// The topic's partition count.
     pub partitions: i32,
@@ -101,7 +103,7 @@ pub enum Durable {
 /// Why a task is flushed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flush {
-    /// About once a second. A task that cuts large files may keep its buffers.
+    /// A regular flush, about once a second. A task that writes large files may keep its buffers.
     Periodic,
     /// The last flush before partitions are revoked or the task stops.
     Final,

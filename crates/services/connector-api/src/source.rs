@@ -43,8 +43,8 @@ pub trait SourceConnector: Connector {
         &[]
     }
 
-    /// Checks offsets that a user wants to store while the connector is stopped; `None` resets a partition. Returns whether it
-    /// has checked them and changed whatever the external system keeps.
+    /// Validates source offsets that a user wants to set while the connector is stopped; `None` resets a source partition. Returns true
+    /// if the connector has validated them and updated any offsets that the external system keeps.
     async fn alter_offsets(
         &self,
         _properties: &Properties,
@@ -80,14 +80,14 @@ pub trait SourceTask: Send {
         Ok(())
     }
 
-    /// A position that is after every change that queries can see now. It identifies the server. `None`, with a warning, if the
-    /// task cannot determine it.
+    /// The source database's current log position, which is after every change visible to queries, including the server's identity.
+    /// `None`, with a warning, if the task cannot determine it.
     async fn end_position(&mut self) -> Result<Option<Fields>> {
         Ok(None)
     }
 
-    /// Whether the polls have returned all changes before an [end position](Self::end_position), queries see all changes that they have
-    /// returned, and no snapshot or transaction is incomplete.
+    /// Whether the task has caught up with an [end position](Self::end_position): polls have returned all earlier changes, every returned
+    /// change is visible to database queries, and no snapshot or transaction is only partly returned.
     async fn has_reached(&mut self, _position: &Fields) -> Result<bool> {
         Ok(false)
     }
@@ -97,7 +97,7 @@ pub trait SourceTask: Send {
         None
     }
 
-    /// Applies the next signal.
+    /// Handles the next record from the connector's signal topic.
     async fn signal(&mut self, _signal: Signal) -> Result<()> {
         Ok(())
     }
@@ -105,7 +105,8 @@ pub trait SourceTask: Send {
     /// Closes connections in an orderly way. A task can also be dropped without this call.
     async fn stop(&mut self) {}
 
-    /// For a source that needs the Kafka offsets of its records. The worker calls it once, before the first poll.
+    /// Returns an observer that is told the Kafka offsets of the task's written records, if the task needs them. The worker calls this
+    /// once, before the first poll.
     fn write_observer(&mut self) -> Option<Box<dyn WriteObserver>> {
         None
     }
@@ -117,18 +118,19 @@ pub trait WriteObserver: Send {
     /// Kafka has acknowledged these records; those of one partition are in order. The worker commits their transaction and their
     /// source offsets only after this call has succeeded, so after a crash the same records may be reported again at other offsets.
     ///
-    /// Only records with a [`Record::offset`] are reported, and only if no transform has changed their topic or partition.
+    /// The observer is told only about written records that have a source [`Record::offset`] and whose topic and partition no transform
+    /// has changed.
     async fn written(&mut self, runs: &[WrittenRun]) -> Result<()>;
 }
 
 /// Records of one partition with consecutive offsets, both in the source and in Kafka.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrittenRun {
-    /// The topic in Kafka.
+    /// The Kafka topic to which the records were written.
     pub topic: Arc<str>,
     /// The partition in Kafka.
     pub partition: i32,
-    /// The [`Record::offset`] of the first record.
+    /// The offset in the source system ([`Record::offset`]) of the first written record.
     pub source_offset: i64,
     /// The Kafka offset of the first record.
     pub offset: i64,
@@ -139,22 +141,22 @@ pub struct WrittenRun {
 /// The result of one poll.
 #[derive(Debug, Default)]
 pub struct SourceBatch {
-    /// In the order in which they are to be written.
+    /// The polled records, in the order in which they are to be produced.
     pub records: Vec<Record>,
     /// The position after these records, for the partitions that have moved. They are stored only after all records of this and
     /// earlier batches. A batch may have offsets without records, and records without offsets.
     pub offsets: SourceOffsets,
     /// Whether a Kafka transaction may end after this batch.
     pub boundary: Boundary,
-    /// Before the next poll, the worker commits this batch and calls `committed` (even without offsets), or calls `rejected`.
-    /// `errors.tolerance` does not apply to its records. This costs the pipelining.
+    /// Requests a synchronous commit: before the next poll, the worker either commits this batch and calls `committed` (even without
+    /// offsets), or calls `rejected`. Polling therefore does not overlap with producing. `errors.tolerance` does not apply to the batch.
     pub confirm: bool,
 }
 
 /// Whether the transaction ends after a batch, for a worker with exactly-once support and `transaction.boundary=connector`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Boundary {
-    /// The transaction is complete.
+    /// The source task asks the worker to commit the current Kafka transaction.
     #[default]
     Commit,
     /// The next batch belongs to the same transaction.
@@ -164,7 +166,7 @@ pub enum Boundary {
 /// A record that cannot be written, for a reason other than an outage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordFailure {
-    /// Its index in [`SourceBatch::records`].
+    /// The failed record's index in [`SourceBatch::records`].
     pub index: usize,
     /// Why.
     pub message: String,

@@ -1,4 +1,4 @@
-//! The promises that every source and every sink keeps, as tests that need no worker and no broker.
+//! Contract tests that every source and sink connector must pass. They need no worker and no broker.
 //!
 //! A connector's crate implements a fixture around its real system and calls [`check_source`] or [`check_sink`] from a
 //! `#[tokio::test]`. Items are numbered from 1. Both functions panic with the promise that is broken.
@@ -27,17 +27,17 @@ pub trait SourceFixture {
     /// Valid settings of a connector that reads the items, with a short poll interval.
     fn properties(&self) -> Properties;
 
-    /// Adds these items, in order, and commits them.
+    /// Inserts test items with these ids into the source system, in order, and commits them.
     async fn append(&mut self, ids: Range<u64>);
 
-    /// The item of a record; `None` for other records, such as heartbeats.
+    /// The id of the test item in a record; `None` for other records, such as heartbeats.
     fn id_of(&self, record: &Record) -> Option<u64>;
 }
 
 /// An external system, empty at first, into which a sink writes.
 #[expect(async_fn_in_trait, reason = "a fixture stays on its test's thread")]
 pub trait SinkFixture {
-    /// Valid settings of a connector that writes the records.
+    /// A valid configuration for the sink connector under test.
     fn properties(&self) -> Properties;
 
     /// Builds the test record with this id.
@@ -53,7 +53,7 @@ pub trait SinkFixture {
         false
     }
 
-    /// The items that another client of the system sees, in any order, with their duplicates.
+    /// Reads the ids of the test records from the sink's destination with a separate client, in any order and including duplicates.
     async fn stored(&mut self) -> Vec<u64>;
 }
 
@@ -84,7 +84,7 @@ pub async fn check_source(connector: &dyn SourceConnector, fixture: &mut impl So
     fixture.append(301..401).await;
     let uncommitted = read(&mut *task, fixture, 301, None).await;
     assert_eq!(uncommitted.first(), Some(&301), "a restarted task reads new items");
-    // A crash: no commit and no stop.
+    // Simulate a crash by dropping the task without committing or stopping it.
     drop(task);
     let mut task = start_after_crash(connector, &properties, &offsets).await;
     let ids = read(&mut *task, fixture, 400, Some(&mut offsets)).await;
@@ -132,13 +132,13 @@ fn context() -> Context {
     Context::new("suite", 0, FileAccess::Unrestricted)
 }
 
-/// Returns the settings of the only task.
+/// Tests the connector's validation, and returns the configuration of its only task.
 async fn check_settings(connector: &dyn Connector, mut properties: Properties) -> Properties {
     properties.entry("name".to_owned()).or_insert_with(|| "suite".to_owned());
     for class in [connector.class(), connector.task_class()] {
         assert!(class.contains('.'), "{class} is a qualified class name");
     }
-    // Validation gets whatever a user has typed so far, and must not panic.
+    // Check that `validate` does not panic on empty, malformed or missing settings, because it runs while a user is still typing them.
     connector.validate(&Properties::new(), &context());
     for name in properties.keys() {
         let mut changed = properties.clone();
@@ -160,7 +160,7 @@ async fn check_settings(connector: &dyn Connector, mut properties: Properties) -
     properties
 }
 
-/// The system may need a moment to notice that the previous task is gone.
+/// Starts a source task with retries, because the external system may take a moment to notice that the previous task is gone.
 async fn start_after_crash(
     connector: &dyn SourceConnector,
     properties: &Properties,
@@ -178,7 +178,8 @@ async fn start_after_crash(
     }
 }
 
-/// Polls until `last` has come. With `stored` it commits each batch as the worker does, and also waits for offsets after `last`.
+/// Polls until the item with id `last` arrives. If `stored` is given, commits each batch as the worker does, and also waits for offsets
+/// after that item.
 async fn read(
     task: &mut dyn SourceTask,
     fixture: &impl SourceFixture,
@@ -230,7 +231,8 @@ fn sink_record(record: Record, id: u64) -> SinkRecord {
     SinkRecord { record, partition, offset: id.cast_signed() }
 }
 
-/// Puts items, one of them replaced, flushes unless they are durable, and returns the indexes of the bad ones.
+/// Puts test records, optionally replacing one, and flushes unless they are already durable. Returns the indexes of the records that the
+/// sink rejected.
 async fn put_durably(
     task: &mut dyn SinkTask,
     fixture: &impl SinkFixture,

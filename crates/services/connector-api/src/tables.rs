@@ -1,4 +1,4 @@
-//! Access to a connector's tables, with which the worker compares them with their topics.
+//! Traits that let the worker read a connector's database tables, to verify them against the corresponding Kafka topics.
 
 use std::sync::Arc;
 
@@ -10,13 +10,15 @@ use crate::Fields;
 use crate::context::Context;
 use crate::sink::SinkRecord;
 
-/// The tables of a source that writes Debezium's change events. Its task implements [`SourceTask::has_reached`](crate::SourceTask::has_reached).
+/// Lists and scans the database tables of a source connector that writes Debezium change events, for verification. The connector's task
+/// must implement [`SourceTask::has_reached`](crate::SourceTask::has_reached).
 #[async_trait]
 pub trait SourceTables: Sync {
     /// The captured tables.
     async fn list(&self, properties: &Properties, context: &Context) -> Result<Vec<CapturedTable>>;
 
-    /// Fails if a scan could miss a change that the task has already written, so that a repair would undo it.
+    /// Fails if a table scan could miss a change that the task has already written to Kafka, because repairing the topic from that scan
+    /// would undo the change.
     async fn check_repair(
         &self,
         _properties: &Properties,
@@ -26,8 +28,8 @@ pub trait SourceTables: Sync {
         Ok(())
     }
 
-    /// Sends a read event for each row of these tables, as of one moment. It changes nothing in the database, and fails unless it
-    /// reaches the server of the task's [`end_position`](crate::SourceTask::end_position).
+    /// Sends a read event for each row in a consistent snapshot of these tables, without modifying the database. Fails if it connects to
+    /// a different server than the one that the task's [`end_position`](crate::SourceTask::end_position) came from.
     async fn scan(
         &self,
         properties: &Properties,
@@ -38,47 +40,48 @@ pub trait SourceTables: Sync {
     ) -> Result<()>;
 }
 
-/// A table, with examples of its events. They show what the transforms and converters make of it, even if it has no rows.
+/// A table that a connector captures, with sample change events. The samples show the output of the transforms and converters even if the
+/// table is empty.
 #[derive(Clone, Debug)]
 pub struct CapturedTable {
-    /// Its qualified name.
+    /// The table's qualified name.
     pub name: String,
     /// Why the table cannot be compared with its topic.
     pub obstacle: Option<&'static str>,
-    /// A read event whose columns are null or zero.
+    /// A sample snapshot (read) event for the table, in which every column is null or zero.
     pub blank: Record,
-    /// The same event with the unavailable-value marker in each column that the log can omit.
+    /// The `blank` example event, with the unavailable-value marker in each column that the database's log can omit.
     pub placeholders: Option<Record>,
-    /// The records for a delete of the blank row.
+    /// The example records that the connector would emit for deleting the row in `blank`.
     pub deletion: Vec<Record>,
 }
 
-/// The tables of a sink.
+/// Access to a sink's destination tables, for verifying their rows against the topics.
 #[async_trait]
 pub trait SinkTables: Send {
-    /// The effect that each record should have. It changes no table of the user.
+    /// Computes the effect that each record should have on the sink's tables, without modifying the user's tables.
     async fn effects(&mut self, records: &[SinkRecord]) -> Result<Vec<Effect>>;
 
-    /// Sends each row of the tables that the effects so far have named.
+    /// Sends to `rows` every row of the destination tables that earlier calls of `effects` have referred to.
     async fn scan(&mut self, rows: Sender<Vec<TableRow>>) -> Result<()>;
 }
 
-/// What a record means for a table.
+/// The change that a Kafka record makes to a table: a write, a delete, a truncation or none.
 #[derive(Clone, Debug)]
 pub enum Effect {
     /// The record changes no row, as with a heartbeat.
     None,
     /// The record sets these columns, and leaves the others unchanged.
     Write(TableRow),
-    /// It removes the row with this key.
+    /// The record deletes the row with this key.
     Delete(TableRow),
-    /// It removes all rows of this table.
+    /// The record deletes all rows of this table.
     Truncate(Arc<str>),
-    /// It cannot be converted or written.
+    /// The record cannot be converted or written.
     Invalid,
 }
 
-/// A row in a form that is the same for a record and for the table.
+/// A table row in a normalized form, so that a row derived from a Kafka record can be compared with one read from the database.
 #[derive(Clone, Debug)]
 pub struct TableRow {
     /// The name of the table.

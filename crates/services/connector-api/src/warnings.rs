@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 /// The most warnings of each kind in a status.
 const MAX_SHOWN: usize = 20;
-/// A warning is a repetition if it is among this many earlier ones.
+/// The number of recent warnings that are remembered in order to suppress duplicates.
 const MAX_REMEMBERED: usize = 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,10 +15,10 @@ pub(crate) enum Kind {
 
 #[derive(Debug, Default)]
 pub(crate) struct Warnings {
-    /// Indexed by [`Kind`], so that other warnings never displace one about a gap.
+    /// The warnings in the task's status, in one queue per [`Kind`], so that other warnings never displace one about missing data.
     shown: [VecDeque<String>; 2],
     remembered: VecDeque<String>,
-    /// How many of the last remembered warnings have not been logged.
+    /// The number of warnings at the end of `remembered` that have not been logged yet.
     unlogged: usize,
     displaced: u64,
 }

@@ -22,10 +22,11 @@ use crate::files::gzip;
 struct Assets;
 
 const INDEX: &str = "index.html";
-/// The build's own files. Names below `immutable/` have a hash of their content.
+/// The path prefix of the files that the web UI's build generates. File names under its `immutable/` contain a content hash.
 const BUILD_DIRECTORY: &str = "_app/";
 
-/// `index.html` carries the rest of its policy, with the hash of its start script; these directives work only in a header.
+/// The Content-Security-Policy directives that work only in an HTTP header. `index.html` contains the rest of the policy, with the hash
+/// of its start script.
 const PAGE_POLICY: &str = "frame-ancestors 'none'; base-uri 'none'; object-src 'none'; form-action 'self'";
 /// The Content-Security-Policy of all responses except the HTML page. It lets no script run.
 pub(crate) const DATA_POLICY: &str = "default-src 'none'; frame-ancestors 'none'";
@@ -82,7 +83,8 @@ pub(crate) async fn serve(
     Ok((headers, [(header::CONTENT_ENCODING, "gzip")], body).into_response())
 }
 
-/// SvelteKit reads the base path from the page's start script, so the policy needs that script's new hash.
+/// Inserts the base path into the HTML page, including SvelteKit's start script, and updates that script's hash in the
+/// Content-Security-Policy.
 fn with_base_path(page: &str, base: &str) -> String {
     let script_hash = |page: &str| {
         let script = page.split_once("<script>").and_then(|(_, rest)| rest.split_once("</script>"));

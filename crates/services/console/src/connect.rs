@@ -121,7 +121,8 @@ impl ExternalConnect {
         parse(status, &body)
     }
 
-    /// Without the plugin's definitions, only the name and the class are shown.
+    /// Hides the secrets in a connector's configuration. If the plugin's setting definitions are unavailable, hides every value except
+    /// the name and the class.
     async fn redact(&self, mut config: Config) -> Config {
         let class = config.get("connector.class").cloned().flatten().unwrap_or_default();
         let path = format!("/connector-plugins/{}/config", percent_encode(class.trim()));
@@ -171,7 +172,7 @@ impl ExternalConnect {
     }
 }
 
-/// The parser's message is not shown, because it can quote a password.
+/// Parses a JSON response from Connect. The parser's error message is discarded, because it can quote a password.
 fn parse<T: DeserializeOwned>(status: StatusCode, body: &[u8]) -> Result<T> {
     serde_json::from_slice(body).ok().filter(|_| status.is_success()).ok_or_else(|| {
         ApiError::new(

@@ -1,4 +1,4 @@
-//! The state that all requests share, and what a handler knows of its request.
+//! The console's shared state, and the per-request context that its HTTP handlers receive.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ pub(crate) struct Console {
     pub(crate) history: Arc<History>,
     pub(crate) timelines: Timelines,
     pub(crate) next_records: Arc<NextRecords>,
-    /// Bounds the doctor's examinations that sample records at the same time.
+    /// Limits the number of concurrent `doctor` checks that sample records.
     pub(crate) examinations: tokio::sync::Semaphore,
     /// Held while the file of saved searches is read and rewritten.
     pub(crate) saved_searches: tokio::sync::Mutex<()>,
@@ -92,7 +92,7 @@ impl Call {
         Ok(self.console.context.report_for(&self.caller).await?)
     }
 
-    /// The registry with the caller's rights; `Unsupported` if there is none.
+    /// A schema registry client with the caller's credentials. Fails with `Unsupported` if no registry is configured.
     pub(crate) fn registry(&self) -> Result<Arc<Registry>> {
         self.console.registries.of(self.authorization.as_ref())
     }

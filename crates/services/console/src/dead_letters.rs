@@ -1,7 +1,7 @@
-//! Counts the letters that wait in dead-letter topics, with the preview of a redrive.
+//! Counts the dead-letter records that have not been redriven, by running a redrive preview.
 //!
-//! Offsets cannot give the count, because they include transaction markers and letters that were sent back. They only decide when
-//! a topic is read again.
+//! Offsets cannot give the number of pending dead letters, because they include transaction markers and redriven records. They only
+//! determine when a topic is recounted.
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
@@ -23,12 +23,13 @@ use crate::kafka::{
     Kafka, Offsets, TopicMetadata, is_internal, name_of, offset_in, partitions_of, within_timeout,
 };
 
-/// One topic is read for about this long, and after it a collection starts no further topic.
+/// The approximate time limit for counting one dead-letter topic. A refresh that has run for this long starts no further topic.
 const READ_TIME: Duration = Duration::from_secs(1);
-/// How often a topic that already has waiting letters is read again because more have arrived.
+/// The minimum time before the console recounts a dead-letter topic that already has pending records and has received more.
 const RECOUNT_INTERVAL: Duration = Duration::from_secs(30);
 
-/// The sums of offsets that show whether a cached dead-letter count is outdated.
+/// The summed start and end offsets of a dead-letter topic, and the end of the topic that tracks redrives. A change invalidates the
+/// cached dead-letter count.
 #[derive(Clone, Copy, PartialEq)]
 struct Position {
     start: i64,
@@ -44,7 +45,8 @@ struct Count {
 }
 
 impl Count {
-    /// Records that name no source topic are not dead letters in a known format.
+    /// The failure causes of the topic's dead letters. Records that name no source topic are excluded, because they are not in a known
+    /// dead-letter format.
     fn causes(&self) -> impl Iterator<Item = &Cause> {
         self.preview.iter().flat_map(|it| &it.causes).filter(|cause| cause.source.is_some())
     }
@@ -72,7 +74,7 @@ fn has_dead_letter_name(topic: &str) -> bool {
     })
 }
 
-/// The topics that have `writers`, or a usual name of a dead-letter topic.
+/// Lists the dead-letter topics: those in `writers`, and those with a conventional dead-letter topic name.
 pub(crate) async fn list(
     cache: &LetterCounts,
     clients: &Clients,
@@ -102,7 +104,7 @@ pub(crate) async fn list(
     Ok(topics.iter().map(describe).collect())
 }
 
-/// Reads the outdated topics, those with the oldest counts first.
+/// Recounts the dead letters of the topics whose cached counts are outdated, oldest count first.
 async fn update_counts(
     cache: &LetterCounts,
     clients: &Clients,

@@ -56,7 +56,8 @@ impl IntoResponse for ApiError {
     }
 }
 
-/// The host's refusals keep their status, such as 413, although several share a kind.
+/// Renders a service host error as an API error. It keeps its HTTP status, such as 413, although several statuses map to the same error
+/// kind.
 pub(crate) fn host_error_response(error: &HttpError) -> Response {
     (error.status, Json(ApiError::from(error.clone()))).into_response()
 }

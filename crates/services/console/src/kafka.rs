@@ -16,7 +16,8 @@ use tokio::task::JoinSet;
 use crate::api::{ApiError, ErrorKind, MissingAcl};
 use crate::error::Result;
 
-/// Shorter than the host's limit for a request, so that one broker's failure can be reported beside the others' results.
+/// The timeout for the console's Kafka requests. It is shorter than the HTTP request timeout, so that one broker's failure can be
+/// reported with the other brokers' results.
 const TIMEOUT: Duration = Duration::from_secs(12);
 /// The most requests that one call of [`concurrently`] has in flight.
 const MAX_CONCURRENT: usize = 16;
@@ -44,7 +45,7 @@ impl Kafka {
         within_timeout(async { self.admin.run(work).await? }).await
     }
 
-    /// As [`Self::run`], for work that needs this permission.
+    /// Runs an admin operation like [`Self::run`], and names the required ACL in an authorization error.
     pub(crate) async fn run_as<T: Send + 'static>(
         &self,
         (operation, resource): (AclOperation, Resource<'_>),
@@ -53,7 +54,7 @@ impl Kafka {
         self.run(work).await.map_err(|error| self.explain(error, operation, resource))
     }
 
-    /// Adds the permission to a refusal that is about this type of resource.
+    /// Adds the required permission to an authorization error for this resource type.
     pub(crate) fn explain(
         &self,
         mut error: ApiError,
@@ -89,7 +90,7 @@ impl Kafka {
         lacking.map(|operation| self.missing(*operation, resource)).collect()
     }
 
-    /// The refusal that a broker would send for an operation on a topic, before any work is done.
+    /// Checks the topic's authorized operations up front, and returns the authorization error that a broker would return.
     pub(crate) fn require(&self, topic: &TopicMetadata, operation: AclOperation) -> Result<()> {
         let resource = Resource::Topic(name_of(topic));
         if self.denied(topic.topic_authorized_operations, &[operation], resource).is_empty() {
@@ -99,7 +100,8 @@ impl Kafka {
             .map_err(|error| self.explain(error, operation, resource))
     }
 
-    /// The brokers, and these topics or all that the principal may describe. It creates no topic.
+    /// Fetches metadata for the brokers and the named topics; `None` selects all topics that the principal may describe. Never
+    /// auto-creates topics.
     pub(crate) async fn metadata(&self, names: Option<Vec<String>>) -> Result<MetadataResponse> {
         let topic = |name| MetadataRequestTopic { name: Some(name), ..Default::default() };
         let request = MetadataRequest {
@@ -128,7 +130,8 @@ impl Kafka {
         }
     }
 
-    /// One offset of every partition of the topics. Leaders are asked separately, so that one that is down fails only its own.
+    /// Lists the offset that `spec` selects in every partition of the topics. Each leader gets a separate request, so an unavailable
+    /// broker affects only its own partitions.
     pub(crate) async fn offsets(
         &self,
         topics: &[TopicMetadata],
@@ -262,7 +265,7 @@ where
             match running.join_next().await {
                 Some(Ok((index, result))) => drop(results.insert(index, result)),
                 Some(Err(error)) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-                // Tasks are cancelled only when the runtime shuts down.
+                // Return the results so far if a task was cancelled, which happens only when the runtime shuts down.
                 Some(Err(_)) | None => return results.into_values().collect(),
             }
         }
@@ -286,7 +289,7 @@ mod tests {
         assert_eq!(offset_in(&list().await, &deleted), Some(0));
 
         kafka.admin.delete_topic("deleted").await.expect("the topic exists");
-        // The broker applies the deletion after the controller has responded.
+        // Poll until the topic is gone, because the broker applies the deletion after the controller has responded.
         for _ in 0..3_000 {
             let offsets = list().await;
             assert_eq!(offset_in(&offsets, &kept), Some(0));

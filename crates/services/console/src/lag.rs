@@ -15,7 +15,7 @@ use crate::kafka::{Kafka, TopicMetadata, concurrently, name_of, offset_in, only,
 use crate::log_bounds::LogBounds;
 use crate::records::{Chunk, Source};
 
-/// The most unread records that one measurement looks up. Later ones look up the others.
+/// The maximum number of unread records that one lag measurement fetches for their timestamps. Later measurements fetch the rest.
 const MAX_LOOKUPS: usize = 256;
 /// The most lookups in remote storage in one measurement. They run concurrently, so an outage delays it by one fetch wait.
 const MAX_REMOTE_LOOKUPS: usize = 8;
@@ -31,7 +31,7 @@ pub(crate) struct GroupState {
     pub(crate) state: String,
     pub(crate) assignor: String,
     pub(crate) members: Vec<GroupMember>,
-    /// The partitions that are assigned or have an offset.
+    /// The group's position in each partition that is assigned to a member or has a committed offset.
     pub(crate) partitions: BTreeMap<TopicPartition, Position>,
     pub(crate) error: Option<ApiError>,
 }
@@ -50,7 +50,7 @@ pub(crate) struct Position {
     pub(crate) committed: Option<i64>,
     pub(crate) end: Option<i64>,
     pub(crate) lag: Option<i64>,
-    /// The first unread record, if it was looked up.
+    /// The first record that the consumer group has not consumed, if it was looked up. Its timestamp gives the time lag.
     pub(crate) next: Option<NextRecord>,
 }
 
@@ -112,7 +112,7 @@ impl GroupState {
             "streams" => self.load_streams_members(kafka).await?,
             kind => {
                 let described = within_timeout(kafka.admin.describe_group(&self.id)).await?;
-                // The assignments of other protocols are not partitions.
+                // Keep member assignments only for consumer groups, because other group protocols do not assign partitions.
                 let reads_partitions = matches!(kind, "classic" | "consumer");
                 let members = described.members.into_iter().map(|it| {
                     let assignment = if reads_partitions { it.assignment } else { Vec::new() };
@@ -162,7 +162,8 @@ impl GroupState {
         Ok(())
     }
 
-    /// Records after the start offset can be acknowledged already, so only the broker knows a share group's lag.
+    /// Loads a share group's start offsets and lag. Only the broker can compute the lag, because records after the start offset may
+    /// already be acknowledged.
     async fn load_share_offsets(&mut self, kafka: &Kafka) -> Result<()> {
         let id = self.id.clone();
         for (partition, offset) in
@@ -178,7 +179,7 @@ impl GroupState {
         Ok(())
     }
 
-    /// An active task reads one partition of each of its subtopology's sources.
+    /// Loads a streams group's members. Each active task is mapped to one partition of each source topic of its subtopology.
     async fn load_streams_members(&mut self, kafka: &Kafka) -> Result<()> {
         let ids = [self.id.clone()];
         let described =
@@ -214,7 +215,7 @@ impl GroupState {
 
 type Key = (Uuid, i32, i64);
 
-/// The first committed record at or after an offset. It does not change, so a stuck group costs no further fetch.
+/// A cache of the first committed record at or after an offset. That record never changes, so a stuck group needs no further fetch.
 #[derive(Default)]
 pub(crate) struct NextRecords(Mutex<HashMap<Key, Lookup>>);
 
@@ -255,7 +256,8 @@ impl NextRecords {
             source.download_timeout = Duration::ZERO;
             lookups.entry(key).or_insert((source, end, Vec::new())).2.push(position);
         }
-        // Look up lags of at most two offsets first, because they may be only transaction markers; then the largest lags.
+        // Prioritize the limited record lookups: first lags of at most two offsets, which may be only transaction markers, then the
+        // largest lags.
         let mut lookups: Vec<_> = lookups.into_iter().collect();
         lookups.sort_by_key(|((_, _, first), (_, end, _))| (end - first > 2, first - end));
         lookups.truncate(MAX_LOOKUPS);
@@ -300,7 +302,7 @@ impl Lookup {
 async fn look_up(source: Source, mut offset: i64, end: i64) -> Lookup {
     for _ in 0..MAX_LOOKUP_FETCHES {
         let mut chunk = Chunk::default();
-        // No batch comes while a transaction is open at this offset.
+        // Give up if the fetch fails or returns no batch, as it does while a transaction is open at this offset.
         let Ok(Some(span)) = source.fetch(offset, LOOKUP_BYTES, offset..end, &mut chunk).await else { break };
         if let Some(entry) = chunk.entries.iter().find(|entry| entry.is_committed()) {
             return Lookup::Record(NextRecord { offset: entry.offset, timestamp: entry.timestamp });

@@ -16,7 +16,7 @@
 //! on bytes and time (a redrive has none, and its preview only on time), and ends when its connection does.
 //! Before the console's first use nothing is stored, and only a request for a report takes a sample.
 //!
-//! **It does not know** the broker other than through the client and the metrics endpoint, so it also serves Apache Kafka.
+//! The console accesses brokers only through the Kafka client and the metrics endpoint, so it also works with Apache Kafka.
 
 pub mod api;
 mod assets;

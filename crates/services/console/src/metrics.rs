@@ -19,7 +19,7 @@ const PRODUCE_TIME: &str = "kafka_network_requestmetrics_totaltimems";
 /// Where a node serves its metrics.
 #[derive(Clone)]
 pub struct MetricsEndpoint {
-    /// With or without `/metrics`.
+    /// The URL of the metrics endpoint, with or without the `/metrics` path.
     pub url: String,
     pub token: Option<String>,
 }
@@ -39,7 +39,7 @@ pub(crate) struct NodeFigures {
 pub(crate) struct Metrics {
     context: Context,
     local_nodes: fn(&str) -> Vec<MetricsEndpoint>,
-    /// By node id; `None` before the first scrape.
+    /// The scraped metrics by node id; `None` before the first scrape.
     nodes: Mutex<Option<BTreeMap<i32, NodeFigures>>>,
 }
 
@@ -57,7 +57,7 @@ impl Metrics {
         }
     }
 
-    /// Endpoints that do not respond, or belong to another cluster, are left out.
+    /// Scrapes the nodes' metrics endpoints, skipping those that do not respond or belong to another cluster.
     pub(crate) async fn scrape(&self, cluster_id: &str) -> BTreeMap<i32, NodeFigures> {
         let (find, id) = (self.local_nodes, cluster_id.to_owned());
         let mut endpoints = tokio::task::spawn_blocking(move || find(&id)).await.unwrap_or_default();
@@ -81,7 +81,7 @@ impl Metrics {
         known.insert(nodes).clone()
     }
 
-    /// Newest first; `None` if the group's coordinator has no known endpoint.
+    /// A group's recent rebalances, newest first; `None` if its coordinator has no known metrics endpoint.
     pub(crate) async fn rebalances(
         &self,
         cluster_id: &str,

@@ -47,7 +47,7 @@ impl Registries {
         self.url.is_some()
     }
 
-    /// Whether the registry cannot tell callers apart.
+    /// Whether the console uses its own credentials for all schema registry requests, so that the registry cannot distinguish users.
     pub(crate) fn shares_credentials(&self) -> bool {
         self.own_authorization.is_some()
     }
@@ -101,7 +101,7 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// Sends a request of the REST API as it is.
+    /// Forwards a REST request to the schema registry, and returns the response unchanged.
     pub(crate) async fn send(
         &self,
         method: Method,
@@ -119,7 +119,7 @@ impl Registry {
         Ok(self.context.peers().send(request).await?)
     }
 
-    /// Protobuf fields have their declared names, as the schema's page shows them.
+    /// The codec for a schema id. Its JSON uses the declared Protobuf field names, which the schema's page also shows.
     pub(crate) async fn codec(&self, subject: &str, id: SchemaId) -> Result<RecordCodec> {
         let options = JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() };
         Ok(self.client.schema_in(subject, id).await?.codec()?.clone().with_options(options))

@@ -10,7 +10,7 @@ use axum::response::{IntoResponse as _, Response};
 use serde::Serialize;
 use tokio::sync::mpsc;
 
-/// A reader that does not keep up stops the writer after this many pieces.
+/// The maximum number of queued chunks of a streamed response. Beyond it, the writer waits for the client to read.
 const MAX_QUEUED: usize = 2;
 
 /// Sends chunks of a response body. An error aborts the connection, so that the client cannot mistake a truncated body for a complete
@@ -29,7 +29,7 @@ impl futures_core::Stream for ChannelBody {
 
 pub(crate) fn response(content_type: &'static str) -> (Sender, Response) {
     let (sender, receiver) = mpsc::channel(MAX_QUEUED);
-    // The second header keeps nginx from buffering the stream.
+    // `x-accel-buffering: no` keeps nginx from buffering the streamed response.
     let headers = [(header::CONTENT_TYPE.as_str(), content_type), ("x-accel-buffering", "no")];
     (sender, (headers, Body::from_stream(ChannelBody(receiver))).into_response())
 }

@@ -29,7 +29,8 @@ pub async fn run(broker: &str) -> Result<()> {
     loop {
         let record = consumer.next().await?;
         tokio::time::sleep(INTERVAL * 2).await;
-        // A commit fails during a rebalance, for example when the user adds a consumer. The next commit includes this offset.
+        // Ignore commit errors, which occur during a rebalance, for example when the user adds a consumer. The next commit covers this
+        // offset.
         let _ = consumer.commit_record(&record).await;
     }
 }

@@ -1,4 +1,4 @@
-//! Produces the flights: a backlog at once, then a steady stream. The sample repeats when it ends.
+//! Produces the demo's flight records: an initial backlog, then a steady stream. The sample data repeats when it runs out.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -17,9 +17,9 @@ pub const CANCELLATIONS_TOPIC: &str = "cancellations";
 
 /// The number of flights that are produced at the start. They include all of the first day.
 const BACKLOG: usize = 1_200;
-/// The time between two flights.
+/// The interval between the flight records that the demo produces.
 pub const INTERVAL: Duration = Duration::from_millis(100);
-/// Limits the disk space of a demo that is left running.
+/// Topic retention settings that limit the disk usage of a demo that is left running.
 const RETENTION: [(&str, &str); 2] = [("retention.bytes", "16777216"), ("segment.bytes", "4194304")];
 
 pub struct Feed {

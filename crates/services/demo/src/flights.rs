@@ -21,7 +21,7 @@ pub struct Flight {
 }
 
 impl Flight {
-    /// No cell of the sample is quoted.
+    /// Parses a CSV row by splitting at commas, which suffices because the sample has no quoted cells.
     fn parse(row: &'static str) -> Option<Self> {
         let mut cells = row.split(',');
         Some(Self {
@@ -46,7 +46,7 @@ impl Flight {
         format!("{}{}", self.carrier, self.number)
     }
 
-    /// The value of a record in `flights`, for [`AVRO_SCHEMA`].
+    /// The flight as a JSON record value for the `flights` topic, matching [`AVRO_SCHEMA`].
     pub fn departure(&self) -> Value {
         json!({
             "carrier": self.carrier,
@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn every_departure_has_a_key_and_fits_the_schema() {
-        // A schema without references is resolved without a request.
+        // Use a dummy registry URL: a schema without references is resolved without a request.
         let registry = RegistryClient::new("http://127.0.0.1:1").expect("a URL");
         let schema =
             block_on(registry.resolve(SchemaText::new(SchemaType::Avro, AVRO_SCHEMA))).expect("valid");

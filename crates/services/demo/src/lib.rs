@@ -7,10 +7,11 @@
 //!                                                   └─ cancellations-dlt
 //! ```
 //!
-//! **Invariants.** The demo is an ordinary client of a broker and of its services: it creates every lag and dead letter by consuming.
-//! All data is embedded. The same flights are in the topics whenever [`Demo::ready`] returns, and more follow.
+//! **Invariants.** The demo is an ordinary client of a broker and its services, so its lag and dead letters come from real consumers. All
+//! sample data is embedded in the binary. When [`Demo::ready`] returns, the topics always have the same initial flight records, and more
+//! are produced afterwards.
 //!
-//! **It does not know** how the node is started or where its files are.
+//! **Out of scope:** starting the node, and the location of its files.
 
 mod billing;
 mod feed;
@@ -44,7 +45,7 @@ pub struct Addresses {
     pub services: String,
 }
 
-/// The running applications, on a thread of their own. They stop when this value is dropped. Its futures run on any executor.
+/// A handle to the demo applications, which run on their own thread until it is dropped. The handle's futures run on any executor.
 pub struct Demo {
     ready: oneshot::Receiver<()>,
     failure: oneshot::Receiver<Error>,
@@ -96,7 +97,7 @@ async fn run(addresses: &Addresses, set_ready: oneshot::Sender<()>) -> Result<()
     let announce = async {
         let started = tokio::time::timeout(START_TIMEOUT, wait_for_commits(&admin, first_cancellations));
         started.await.map_err(|_| format!("no results after {} s", START_TIMEOUT.as_secs()))??;
-        // The send fails only if the demo is already stopping.
+        // Signal readiness. A send error only means that the demo is already stopping.
         let _ = set_ready.send(());
         Ok(())
     };
@@ -109,7 +110,7 @@ async fn run(addresses: &Addresses, set_ready: oneshot::Sender<()>) -> Result<()
     Ok(())
 }
 
-/// Each of these groups commits an offset only after its results are stored.
+/// Waits until the demo's consumer groups have committed offsets, which each does only after storing its results.
 async fn wait_for_commits(admin: &SharedAdmin, first_cancellations: i64) -> Result<()> {
     for (group, offset) in
         [(billing::GROUP, 1), (rebooking::GROUP, first_cancellations), (pipeline::SINK_GROUP, 1)]

@@ -1,4 +1,4 @@
-//! The parts that the services run: the query that keeps the table `delays`, and the connector that writes it to SQLite.
+//! The demo's data pipeline: a SQL query that maintains the table `delays`, and a sink connector that writes it to SQLite.
 
 use headwater_serdes::RegistryClient;
 use serde_json::json;
@@ -34,7 +34,7 @@ pub async fn create(services_url: &str) -> Result<()> {
     let connect = RegistryClient::builder(&format!("{services_url}/connect")).build_json("Connect worker")?;
     connect.call("POST", &["connectors"], "", Some(&connector)).await?;
 
-    // The console samples rates and lag only after its first request.
+    // Send a request to the console to start its sampling of rates and lag.
     RegistryClient::builder(services_url)
         .build_json("console")?
         .call("GET", &["api", "cluster"], "", None)

@@ -19,7 +19,8 @@ const OUTPUT_TOPIC: &str = "rebookings";
 #[error("the booking system does not respond")]
 struct BookingSystemDown;
 
-/// The outage lasts until `outage_end_offset`. A redriven record has a later offset, so it succeeds.
+/// Runs the rebooking consumer, which simulates an outage for records before `outage_end_offset`. A redriven record has a later offset,
+/// so it succeeds.
 pub async fn run(broker: &str, outage_end_offset: i64) -> Result<()> {
     let rebook = move |message: Message<String>| async move {
         if message.record.offset < outage_end_offset {

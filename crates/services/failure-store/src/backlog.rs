@@ -1,4 +1,5 @@
-//! The store for async tasks. Counts change only under the store's lock, on a blocking thread, so a cancelled task cannot make them wrong.
+//! An async wrapper around the failure store. Its record counts are updated only under the store's lock on a blocking thread, so they
+//! stay correct if a task is cancelled.
 
 use std::collections::btree_map::Entry;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,7 +12,7 @@ use tokio::task::JoinSet;
 use crate::store::{RejectedRecord, Store, Stored, Totals, size};
 use crate::{Error, SendError, resend};
 
-/// What a failure store holds.
+/// The counts and size of the records in a failure store, and the last send error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Status {
@@ -21,7 +22,7 @@ pub struct Status {
     pub rejected_records: u64,
     /// The total size of the waiting and the rejected records.
     pub bytes: u64,
-    /// The limit of `bytes`.
+    /// The limit on the total size of the waiting and rejected records, in bytes.
     pub max_bytes: u64,
     /// The last reason for which a record was not sent; `None` if no record waits.
     pub last_error: Option<Error>,
@@ -42,7 +43,8 @@ pub(crate) struct Backlog {
     max_bytes: u64,
     /// The failure store; `None` after it is closed.
     store: Mutex<Option<Store>>,
-    /// Records that wait for the store's lock. One transaction takes all, so concurrent sends share a sync.
+    /// Records queued for insertion into the failure store. They are written in one database transaction, so concurrent sends share a
+    /// disk sync.
     inserts: Mutex<Vec<Insert>>,
     state: watch::Sender<State>,
     /// One resend task for each topic in `Totals::waiting`.
@@ -98,7 +100,7 @@ impl Backlog {
         self.state.send_modify(|state| state.last_error = Some(error));
     }
 
-    /// Waits until no record waits, and returns false if the producer is closed before.
+    /// Waits until no stored record is left to resend. Returns false if the producer is closed first.
     pub async fn emptied(&self) -> bool {
         let mut changes = self.state.subscribe();
         let state = changes.wait_for(|state| state.is_closed || state.totals.waiting.is_empty()).await;
@@ -131,13 +133,13 @@ impl Backlog {
         tokio::task::spawn_blocking(work).await.unwrap_or(Err(Error::Closed))
     }
 
-    /// Returns when the record is synced.
+    /// Stores a record, and waits until it is synced to disk.
     pub async fn insert(self: &Arc<Self>, record: Record) -> Result<(), SendError> {
         let (done, is_done) = oneshot::channel();
         let (backlog, topic) = (Arc::clone(self), record.topic.clone());
         lock(&self.inserts).push((record, done));
         tokio::task::spawn_blocking(move || backlog.insert_all());
-        // The sender is dropped only when the runtime shuts down.
+        // Report a dropped result channel as `Closed`, because that happens only when the runtime shuts down.
         let lost =
             || SendError { record: Box::new(Record { topic, ..Record::default() }), error: Error::Closed };
         is_done.await.unwrap_or_else(|_| Err(lost()))
@@ -184,7 +186,7 @@ impl Backlog {
         self.with_store(move |_, store| store.waiting(&topic, max_records)).await
     }
 
-    /// Notes that records were acknowledged, or rejected for a reason. Returns whether the topic has more.
+    /// Deletes acknowledged records from the store and marks rejected ones. Returns whether the topic has more records to send.
     pub async fn settle(
         self: &Arc<Self>,
         topic: &str,

@@ -23,7 +23,8 @@ pub enum Error {
     Closed,
 }
 
-// `#[from]` would make the cause a `source`, and printers of cause chains would repeat its text.
+// Implement `From` manually: `#[from]` would make the client error a `source`, so its text would appear twice when the error chain is
+// printed.
 impl From<headwater_client::Error> for Error {
     fn from(error: headwater_client::Error) -> Self {
         Self::Client(error)

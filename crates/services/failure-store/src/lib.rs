@@ -25,7 +25,8 @@
 //! file only after its acknowledgement. While a topic has stored records, new ones are stored after them, so a record never overtakes
 //! one whose `send` had returned. Delivery is at least once: a lost acknowledgement or a crash can repeat records.
 //!
-//! **It does not know** the application's database. For a record that must be sent if and only if a transaction commits, use an outbox.
+//! The failure store is independent of the application's database. For a record that must be sent if and only if a database transaction
+//! commits, use an outbox.
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]

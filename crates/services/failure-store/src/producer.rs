@@ -1,4 +1,4 @@
-//! The settings, and the choice between sending and storing a record.
+//! The durable producer and its settings. It decides whether each record is sent to Kafka or written to the local failure store.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -44,7 +44,7 @@ impl Builder {
         Self { send_timeout: timeout.max(MIN_SEND_TIMEOUT), ..self }
     }
 
-    /// Opens or creates the file, and starts sending what it holds. It needs no broker.
+    /// Opens or creates the failure store file, and starts resending its records. Succeeds even if no broker is reachable.
     ///
     /// # Errors
     /// An invalid setting, or a file that is unreadable, not a failure store, or in use.
@@ -130,7 +130,7 @@ impl DurableProducer {
         backlog.insert(record).await.map(|()| Outcome::Stored)
     }
 
-    /// What the store holds now.
+    /// The current status of the local store of unsent and rejected records.
     #[must_use]
     pub fn status(&self) -> Status {
         self.0.backlog.status()
@@ -162,7 +162,7 @@ impl DurableProducer {
 
     /// Stops sending and unlocks the file, for all clones. Stored records stay for the next start.
     pub async fn close(&self) {
-        // An error means that a clone has already closed the producer.
+        // Ignore a close error, which means that a clone has already closed the producer.
         let _ = self.0.direct.close().await;
         self.0.backlog.close().await;
     }

@@ -1,7 +1,8 @@
 //! Sends the stored records of one topic in order. Each topic has a task and a producer of its own, so one that is missing or
 //! forbidden delays no other.
 //!
-//! The producer is idempotent and has no delivery timeout. A record therefore cannot expire while a later one is written.
+//! The resending producer is idempotent and has no delivery timeout, which preserves order: a record cannot expire while a later one is
+//! written.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +33,7 @@ pub(crate) fn is_rejection(error: &headwater_client::Error, is_alone: bool) -> b
 struct Resender {
     backlog: Arc<Backlog>,
     topic: String,
-    /// How many records are still to be sent one at a time.
+    /// The number of stored records to resend one at a time after a failure, before batching resumes.
     singles: usize,
 }
 
@@ -49,10 +50,11 @@ pub(crate) async fn run(backlog: Arc<Backlog>, topic: String) {
 }
 
 impl Resender {
-    /// Uses a new producer, because some errors, such as a failed authentication, are permanent for the old one.
+    /// Sends the topic's stored records with a new producer, because some errors, such as a failed authentication, are permanent for the
+    /// old one.
     async fn send_all(&mut self) -> Result<(), Error> {
         let producer = self.backlog.producers.clone().build()?;
-        // Until the topic's metadata is known, each record has its own timeout.
+        // Send the first record alone, because each record has its own timeout until the topic's metadata is known.
         self.singles = self.singles.max(1);
         while !self.backlog.is_closed() {
             let records = self
@@ -64,7 +66,8 @@ impl Resender {
                 sent = send(&producer, &records, &mut outcomes) => sent?,
                 () = async { self.backlog.closed().await; tokio::time::sleep(CLOSE_TIMEOUT).await } => {}
             }
-            // All records from the first failure on are sent again, so that their last copies are in order.
+            // Remove records from the resend queue only up to the first retriable failure. All later ones are sent again, even if they
+            // succeeded, so that their last copies in the topic are in order.
             let (mut settled, mut failure) = (Vec::new(), None);
             for (stored, outcome) in records.into_iter().zip(outcomes) {
                 match outcome {
@@ -93,7 +96,7 @@ impl Resender {
     }
 }
 
-/// Appends the outcome of each record as soon as it is known.
+/// Produces stored records, and appends each one's result to `outcomes` as soon as it is known.
 async fn send(
     producer: &SharedProducer,
     records: &[Stored],

@@ -13,7 +13,8 @@ use crate::Error;
 /// The SQLite application id in the file's header: `HWFS` in ASCII.
 const APPLICATION_ID: i32 = 0x4857_4653;
 const VERSION: i32 = 1;
-/// `rejection` is null while a record waits. `AUTOINCREMENT` keeps the id of a rejected record from being used again.
+/// The SQLite tables of the failure store. The column `rejection` is null for a record that is still to be sent. `AUTOINCREMENT` prevents
+/// reuse of a rejected record's id.
 const SCHEMA: &str = "
     CREATE TABLE records (
         id INTEGER PRIMARY KEY AUTOINCREMENT, topic TEXT NOT NULL, partition INTEGER, timestamp INTEGER, key BLOB, value BLOB,
@@ -58,19 +59,20 @@ pub(crate) struct Totals {
 
 pub(crate) struct Store(Connection);
 
-/// What a record counts toward the size limit.
+/// The number of bytes that a record counts toward the store's size limit, including row overhead.
 pub(crate) fn size(record: &Record) -> u64 {
     let len = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
     let headers: usize =
         record.headers.iter().map(|(name, value)| ROW_OVERHEAD_BYTES + name.len() + len(value)).sum();
-    // The topic name counts twice, because the index stores it too.
+    // Count the topic name twice in a stored record's size, because the SQLite index holds a copy of it.
     (ROW_OVERHEAD_BYTES + 2 * record.topic.len() + len(&record.key) + len(&record.value) + headers) as u64
 }
 
 impl Store {
     /// Creates the file if it does not exist, and locks it until the store is dropped.
     pub fn open(path: &Path) -> Result<Self, Error> {
-        // An existing file is not opened here: closing it would release the lock of another store in this process.
+        // Create the file with `create_new`, so that an existing one is not opened: closing a descriptor would release the file lock that
+        // another store in this process holds.
         match std::fs::File::options().write(true).create_new(true).mode(0o600).open(path) {
             Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => {
                 return Err(Error::Store(error.to_string()));
@@ -134,12 +136,12 @@ impl Store {
         Ok(transaction.commit()?)
     }
 
-    /// The first records that wait for a topic.
+    /// Reads the first `max_records` stored records that still have to be sent to `topic`, excluding rejected ones.
     pub fn waiting(&self, topic: &str, max_records: usize) -> Result<Vec<Stored>, Error> {
         self.read("topic = ? AND rejection IS NULL", [topic], max_records)
     }
 
-    /// The first rejected records.
+    /// Reads the stored records that were rejected, with the reasons, up to a fixed limit.
     pub fn rejected(&self) -> Result<Vec<RejectedRecord>, Error> {
         let describe = |it: Stored| RejectedRecord {
             id: it.id,
@@ -196,7 +198,7 @@ impl Store {
         Ok(transaction.commit()?)
     }
 
-    /// Returns the record's size, or `None` if it was discarded before.
+    /// Deletes a rejected record and returns its size; `None` if it was already discarded.
     pub fn discard(&mut self, id: i64) -> Result<Option<u64>, Error> {
         let transaction = self.0.transaction()?;
         let delete = "DELETE FROM records WHERE id = ? AND rejection IS NOT NULL RETURNING bytes";

@@ -19,12 +19,12 @@ use crate::clients::Clients;
 use crate::error::HttpError;
 use crate::settings::Settings;
 
-/// The most callers that are remembered. Each has a connection to a broker.
+/// The maximum number of authenticated callers in the cache. Each holds a broker connection.
 const MAX_CACHED: usize = 256;
 /// The most checks at the broker at one time, so that wrong passwords cannot use up its connections.
 const MAX_CHECKS: usize = 16;
 
-/// The SHA-256 of an `Authorization` header: a lookup's time tells nothing about a password.
+/// The authentication cache's key: the SHA-256 of the `Authorization` header. Hashing prevents lookup timing from leaking the password.
 type Key = [u8; 32];
 
 /// Callers whose credentials the broker has accepted, each with the time when that expires.
@@ -52,7 +52,7 @@ impl Cache {
             entries.remove(&oldest);
         }
         entries.insert(key, (caller, expiry));
-        // Frees the credentials and the connection even if no further request comes.
+        // Evict the entry on a timer, so that its credentials and connection are freed even if no further request arrives.
         let cache = Arc::clone(self);
         tokio::spawn(async move {
             tokio::time::sleep_until(expiry).await;
@@ -64,7 +64,8 @@ impl Cache {
 pub(crate) struct Authenticator {
     clients: Clients,
     mechanisms: Vec<SaslMechanism>,
-    /// The mechanism with which each user last succeeded. The broker logs and counts every miss as a failed authentication.
+    /// The SASL mechanism with which each user last authenticated. It is tried first, because the broker logs and counts each attempt
+    /// with a wrong mechanism as a failed authentication.
     last_mechanisms: Mutex<HashMap<String, SaslMechanism>>,
     subject_claim: String,
     groups_claim: Option<String>,
@@ -133,7 +134,7 @@ impl Authenticator {
         Err(unauthorized("Authentication failed: invalid user name or password."))
     }
 
-    /// The claims are read only after the broker has accepted the token.
+    /// Authenticates a bearer token at the broker. Its claims are read only after the broker has accepted it.
     async fn check_token(&self, token: &str) -> Result<(Caller, Duration), HttpError> {
         let clients = self.check(Credentials::bearer(token)).await?;
         let clients =
@@ -155,7 +156,7 @@ impl Authenticator {
         Ok((Caller::authenticated(name, clients).with_groups(groups), remaining.min(self.cache_time)))
     }
 
-    /// Clients with these credentials, or `None` if the broker refuses them.
+    /// Verifies credentials against a broker. Returns Kafka clients that use them, or `None` if they are rejected.
     async fn check(&self, credentials: Credentials) -> Result<Option<Clients>, HttpError> {
         let clients = self.clients.with_credentials(credentials);
         // Test the credentials with DescribeCluster, which needs no ACL.
@@ -178,7 +179,8 @@ pub(crate) fn unauthorized(message: impl Into<String>) -> HttpError {
     HttpError::new(StatusCode::UNAUTHORIZED, message)
 }
 
-/// The cause names brokers, so it goes to the log and not to a caller that is not authenticated.
+/// The 503 for credentials that no broker could check. The cause is only logged, because it would reveal broker addresses to an
+/// unauthenticated caller.
 fn unavailable(error: &headwater_client::Error) -> HttpError {
     tracing::warn!(error = format!("{error:#}"), "cannot check credentials at a broker");
     HttpError::new(StatusCode::SERVICE_UNAVAILABLE, "No broker is available to check the credentials.")
@@ -201,7 +203,7 @@ impl<'a> HeaderCredentials<'a> {
             .decode(value.trim())
             .ok()
             .filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
-        // Python's `requests` and older Java clients send Latin-1.
+        // Fall back to Latin-1, which Python's `requests` and older Java clients use for Basic credentials.
         let text = String::from_utf8(bytes)
             .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect());
         let (user, password) = text.split_once(':')?;

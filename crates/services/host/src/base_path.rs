@@ -8,7 +8,7 @@ use crate::error::StartError;
 use crate::service::Service;
 use crate::settings::Settings;
 
-/// The first segments of the host's and the console's own paths.
+/// URL path prefixes that the service host and the console use, and that the configured base path must therefore not start with.
 const RESERVED: [&str; 6] = ["/health", "/metrics", "/services", "/platform", "/api", "/_app"];
 
 /// Returns `base.path` with a leading slash and no trailing one; empty if it is not set.
@@ -17,7 +17,8 @@ pub(crate) fn normalize(settings: &Settings) -> String {
     segments.filter(|segment| !segment.is_empty()).flat_map(|segment| ["/", segment]).collect()
 }
 
-/// The path is inserted into the console's page, so it has only characters that need no escaping in URLs, HTML or JavaScript.
+/// Validates the base path. It is inserted into the console's page, so it may contain only characters that need no escaping in URLs, HTML
+/// or JavaScript.
 pub(crate) fn check(settings: &Settings, services: &[&Service]) -> Result<(), StartError> {
     let base = normalize(settings);
     let invalid = |reason: &str| Err(StartError::about("headwater.services.base.path", reason));
@@ -40,7 +41,7 @@ pub(crate) fn strip(base: &str, mut request: Request) -> Request {
     request
 }
 
-/// The rest of a path that begins with the segments of a base that is not empty.
+/// Strips the prefix `base` from a path at a segment boundary; `None` if it does not match or is empty.
 fn below<'a>(base: &str, path: &'a str) -> Option<&'a str> {
     path.strip_prefix(base)
         .filter(|rest| !base.is_empty() && (rest.is_empty() || rest.starts_with(['/', '?'])))

@@ -1,7 +1,7 @@
 //! The user behind a request, and what Kafka's ACLs allow that user.
 //!
-//! The broker decides: it reports the authorized operations of a resource to a client with the caller's credentials. So super
-//! users, prefixes, denials and custom authorizers apply. An ACL with a host sees the address of the services, not the caller's.
+//! Authorization is delegated to the broker: a client with the caller's credentials requests the resource's authorized operations. So
+//! super users, prefixed ACLs, DENY rules and custom authorizers apply. Host-based ACLs match the services' address, not the caller's.
 
 use std::fmt;
 use std::sync::Arc;
@@ -133,7 +133,7 @@ impl Caller {
         if !self.is_authenticated() || names.is_empty() {
             return Ok(vec![true; names.len()]);
         }
-        // The protocol cannot carry a longer name, and one such name must not fail the request for the others.
+        // Skip topic names that are too long for the protocol, so that they do not fail the Metadata request for the others.
         let sendable = names.iter().copied().filter(|name| i16::try_from(name.len()).is_ok());
         let request =
             MetadataRequest { include_topic_authorized_operations: true, ..metadata_request(sendable) };
@@ -146,7 +146,7 @@ impl Caller {
         Ok(names.iter().map(|name| allowed.contains(name)).collect())
     }
 
-    /// [`Caller::may`] as a guard.
+    /// Returns a 403 error unless [`Caller::may`] allows the operation.
     ///
     /// # Errors
     /// 403 with the missing permission, or no broker responds.
@@ -169,7 +169,7 @@ impl<S: Sync> FromRequestParts<S> for Caller {
     }
 }
 
-/// Whether a bit set of authorized operations has one. "Not reported" is `i32::MIN`, which has none.
+/// Whether an authorized-operations bit set includes `operation`. `i32::MIN`, which means "not reported", includes no operation.
 fn includes(operations: i32, operation: AclOperation) -> bool {
     operations & (1 << operation.code()) != 0
 }

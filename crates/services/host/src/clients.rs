@@ -40,12 +40,12 @@ pub struct Clients {
 }
 
 impl Clients {
-    /// Clients on a thread of their own.
+    /// Creates a set of Kafka clients that run on a dedicated thread.
     pub(crate) fn new(base: &BaseConfig, name: &'static str) -> Self {
         Self { base: Arc::new(base.clone()), name, thread: Arc::new(Lazy::new()), cache: Arc::default() }
     }
 
-    /// Clients on the same thread with other credentials.
+    /// Returns Kafka clients that authenticate with `credentials` and share this set's client thread.
     pub(crate) fn with_credentials(&self, credentials: Credentials) -> Self {
         let base = Arc::new(BaseConfig::clone(&self.base).login(credentials));
         Self { base, cache: Arc::default(), ..self.clone() }
@@ -62,7 +62,8 @@ impl Clients {
         Ok(BaseConfig::clone(&self.base).thread(&thread))
     }
 
-    /// The client of type `T` that all clones share. It is dropped with the caller's cached credentials. `build` must not call this.
+    /// Returns the cached client of type `T`, creating it with `build` on first use. All clones share it, and it is dropped with the
+    /// caller's cached credentials. `build` must not call this method, or it deadlocks.
     ///
     /// # Errors
     /// The error of `build`, which is called again next time.

@@ -70,7 +70,8 @@ pub fn is_setting(table: &[&Service], key: &str) -> bool {
 /// The host's startup options. They contain secrets, so the type has no `Debug`.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Options {
-    /// The services to run; all if empty. A service that is named alone responds at the root.
+    /// The names of the services to run; all if empty. If exactly one is named, it is served at the root URL path instead of under its
+    /// prefix.
     pub names: Vec<String>,
     /// `headwater.services.*` and `headwater.NAME.*`. A service that is named alone also takes its keys without the prefix.
     pub settings: Properties,
@@ -99,7 +100,7 @@ pub struct Config {
     pub(crate) options: Options,
     pub(crate) host: Settings,
     pub(crate) services: Vec<(&'static Service, Settings)>,
-    /// The service that was named alone.
+    /// The only service to run, if exactly one was named. It is served at the root path.
     pub(crate) alone: Option<&'static Service>,
     /// The listener's configured address, or the default.
     pub(crate) listener: HostPort,
@@ -135,7 +136,8 @@ impl Config {
         Ok(config)
     }
 
-    /// The keys that have no effect, for a warning. Keys of other programs are passed over unless a service is named alone.
+    /// The names of unrecognized settings, for a warning. Settings without the `headwater.` prefix may belong to other programs, so they
+    /// are reported only when a single service is run alone.
     #[must_use]
     pub fn unknown_keys(&self) -> Vec<&str> {
         let has = |rows: &[Definition], name: &str| {
@@ -165,7 +167,7 @@ impl Config {
         protocol.is_some_and(|protocol| protocol.trim().to_ascii_uppercase().starts_with("SASL"))
     }
 
-    /// `None` if single sign-on is not configured.
+    /// The OIDC client settings; `None` if single sign-on is not configured.
     pub(crate) fn oidc_registration(&self) -> Result<Option<Registration>, StartError> {
         Registration::read(&self.host, self.authenticates())
     }
@@ -217,7 +219,7 @@ fn address(settings: &Settings, name: &str) -> Result<Option<HostPort>, StartErr
     if let Ok(port) = text.parse() {
         return Ok(Some(HostPort { host: "127.0.0.1".to_owned(), port }));
     }
-    // The key store decides between HTTP and HTTPS; a scheme here would be ignored.
+    // Reject an address with a URL scheme, which would have no effect: HTTPS is enabled by configuring a key store.
     let address = host_port::split(text).ok().filter(|_| !text.contains("://"));
     let invalid = || StartError(format!("{PREFIX}{name}={text}: expected HOST:PORT, such as 127.0.0.1:9021"));
     address.map(Some).ok_or_else(invalid)

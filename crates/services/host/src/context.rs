@@ -1,4 +1,4 @@
-//! What the host gives to a service.
+//! The context through which a service uses the service host.
 
 use std::io;
 use std::path::PathBuf;
@@ -28,7 +28,7 @@ use crate::sign_on::{RelyingParty, SignOn};
 use crate::state_directory;
 use crate::tasks::{TaskResult, Tasks};
 
-/// Work that a service resumes if its topic exists.
+/// A service's background task that is started only if the topic with the service's stored state exists.
 pub(crate) struct StoredWork {
     pub(crate) topic: String,
     pub(crate) task_name: String,
@@ -56,9 +56,9 @@ pub(crate) struct Common {
     pub(crate) scheme: &'static str,
     pub(crate) advertised: HostPort,
     pub(crate) directory: Option<PathBuf>,
-    /// The directory of this cluster's state, once a service has asked for it.
+    /// The services' state directory for this cluster, initialized on first use.
     pub(crate) state: OnceCell<PathBuf>,
-    /// `None` once all services have started.
+    /// The work that services register for resumption while they start; `None` once all services have started.
     pub(crate) stored_work: Mutex<Option<Vec<StoredWork>>>,
 }
 
@@ -103,7 +103,7 @@ impl Context {
         &self.clients
     }
 
-    /// The properties of those clients, credentials included, for a child process that acts as the services' principal.
+    /// The Kafka client properties of the services' own principal, including credentials, for use by a child process.
     #[must_use]
     pub fn client_properties(&self) -> &Properties {
         &self.common.client_properties
@@ -172,8 +172,8 @@ impl Context {
         self.common.sessions.end(headers)
     }
 
-    /// Names the requests that the audit log does not record as changes despite their method: lookups, traffic, and those that the
-    /// service [records itself](Caller::audit). Their denials are still recorded.
+    /// Excludes requests from being audited as changes although their HTTP method suggests one: lookups, data traffic, and requests that
+    /// the service [audits itself](Caller::audit). Denied requests are still audited.
     pub fn exempt_from_audit(&self, exemption: Exemption) {
         if let Some(audit) = &self.common.audit {
             audit.exempt(self.name, exemption);
@@ -212,7 +212,7 @@ impl Context {
         Ok(directory)
     }
 
-    /// `headwater.services.dir`. All in it but the state directories belongs to the user.
+    /// The directory set by `headwater.services.dir`. Everything in it except the services' state directories belongs to the user.
     #[must_use]
     pub fn directory(&self) -> Option<&std::path::Path> {
         self.common.directory.as_deref()
@@ -224,7 +224,7 @@ impl Context {
         self.common.directory.as_ref().is_some_and(|directory| state_directory::exists(directory, self.name))
     }
 
-    /// Whether the shutdown has begun. It waits for responses, so an endless one has to end now.
+    /// Whether the service host is shutting down. Shutdown waits for open responses, so streaming responses must end once this is true.
     #[must_use]
     pub fn is_stopping(&self) -> bool {
         self.common.stopping.is_cancelled()
@@ -244,8 +244,8 @@ impl Context {
         self.common.tasks.spawn(format!("{}/{name}", self.name), task(self.common.tasks.token()));
     }
 
-    /// Runs `task` as the named task `resume` if `topic` exists. One metadata request decides this for all services; with
-    /// `resume.interval.ms` it is repeated until the topic exists.
+    /// Starts `task` in the background, under the name `SERVICE/resume`, if `topic` exists. One metadata request checks the topics of all
+    /// services; with `resume.interval.ms` it is repeated until the topic exists.
     ///
     /// # Panics
     /// When called after the service's `start` has returned.

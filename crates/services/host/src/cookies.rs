@@ -7,7 +7,7 @@ use headwater_login::base64;
 use ring::rand::{SecureRandom as _, SystemRandom};
 use sha2::{Digest as _, Sha256};
 
-/// The SHA-256 of a secret, so that the time of a comparison tells nothing about the secret.
+/// The SHA-256 digest of a secret. Comparing digests instead of secrets prevents timing attacks.
 pub(crate) type Digest = [u8; 32];
 
 pub(crate) fn digest(secret: impl AsRef<[u8]>) -> Digest {
@@ -27,7 +27,7 @@ pub(crate) struct Cookie {
 }
 
 impl Cookie {
-    /// Browsers share cookies between the ports of a host, so the name has the port.
+    /// Defines a cookie. Its name includes the port, because browsers share cookies between the ports of a host.
     pub(crate) fn new(purpose: &str, port: u16, same_site: &str, is_encrypted: bool) -> Self {
         let secure = if is_encrypted { "; Secure" } else { "" };
         Self {
@@ -44,7 +44,8 @@ impl Cookie {
         str::from_utf8(value).ok().filter(|value| !value.is_empty())
     }
 
-    /// The value of `Set-Cookie`. `value` is Base64, or was read from a header.
+    /// Builds the `Set-Cookie` header value. `value` must have no control characters, which holds for Base64 and for text read from a
+    /// header.
     pub(crate) fn set(&self, value: &str, lifetime: Duration) -> HeaderValue {
         let text = format!("{}={value}; Max-Age={}; {}", self.name, lifetime.as_secs(), self.attributes);
         HeaderValue::try_from(text).expect("no part has a control character")

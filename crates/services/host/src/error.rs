@@ -14,7 +14,7 @@ use headwater_client::{ErrorCode, ErrorKind};
 pub struct HttpError {
     /// The status of the response.
     pub status: StatusCode,
-    /// A sentence for the caller.
+    /// The error message for the HTTP client.
     pub message: String,
 }
 
@@ -32,7 +32,7 @@ impl HttpError {
     }
 }
 
-/// Plain text, like axum's rejections. The host rewrites both with `Service::error_response`.
+/// Renders the error as plain text, like axum's rejections. The host rewrites both with `Service::error_response`.
 impl IntoResponse for HttpError {
     fn into_response(self) -> Response {
         (self.status, self.message).into_response()

@@ -34,9 +34,9 @@ use crate::tls::ServerTls;
 /// The number of runtime threads: at least two, so that a CPU-bound handler does not stall all others, and few, because the broker
 /// needs the cores.
 const WORKERS: std::ops::RangeInclusive<usize> = 2..=4;
-/// Services parse nested input recursively. Only touched pages cost memory.
+/// The stack size of service threads. It is large because services parse nested input recursively; only touched pages use memory.
 const STACK_BYTES: usize = 8 << 20;
-/// The pause before stored work is looked for again.
+/// The delay before the host checks again whether a service has stored work to resume.
 const RESUME_BACKOFF: Duration = Duration::from_secs(5);
 
 /// Running services on a runtime of their own. Dropping the value stops them, and blocks until they have stopped.
@@ -174,7 +174,8 @@ impl Drop for Host {
             tasks.stop().await;
             let _ = stopped.send(());
         });
-        // Not `block_on`: this limit must hold even if all workers are stuck, and tests drop a host inside their own runtime.
+        // Wait on a channel instead of `block_on`: the timeout must apply even if all runtime workers are stuck, and tests drop a host
+        // inside their own runtime.
         if wait.recv_timeout(limit).is_err() {
             tracing::warn!(
                 tasks = self.tasks.running().join(","),
@@ -219,8 +220,8 @@ fn start_services(config: &Config, base: &BaseConfig, common: &Arc<Common>) -> V
         .collect()
 }
 
-/// Starts the stored work whose topics exist, and looks again for the rest unless `interval` is zero. The client and its thread
-/// end with this function.
+/// Resumes the services' stored work whose state topics exist, and checks for the other topics every `interval` unless it is zero. The
+/// admin client and its thread are dropped on return.
 async fn resume(base: BaseConfig, tasks: Tasks, mut stored_work: Vec<StoredWork>, interval: Duration) {
     let clients = Clients::new(&base, "host");
     loop {
@@ -232,7 +233,7 @@ async fn resume(base: BaseConfig, tasks: Tasks, mut stored_work: Vec<StoredWork>
     }
 }
 
-/// Starts the resume tasks whose topics exist, and returns the others.
+/// Resumes each service's stored work if its state topic exists. Returns the work whose topic does not exist.
 async fn resume_existing(clients: &Clients, tasks: &Tasks, stored_work: Vec<StoredWork>) -> Vec<StoredWork> {
     let request = metadata_request(stored_work.iter().map(|work| work.topic.as_str()));
     let topics = loop {

@@ -34,7 +34,7 @@
 //! - Callers' credentials stay in memory, for a limited time. They are never logged or written.
 //! - A streaming response ends when its credentials or its session do.
 //!
-//! What it does not know: any service, and the broker other than through the client.
+//! The host does not depend on any specific service, and accesses the broker only through the Kafka client.
 
 pub mod audit;
 mod authentication;

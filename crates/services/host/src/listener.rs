@@ -11,7 +11,7 @@ use crate::error::StartError;
 /// The bound sockets of a host.
 #[derive(Debug)]
 pub struct Listeners {
-    /// The main listener first, then the usual ports in the order of [`usual_ports`].
+    /// The listening sockets: the main listener first, then the services' conventional ports in the order of [`usual_ports`].
     pub(crate) sockets: Vec<TcpListener>,
     main: SocketAddr,
 }
@@ -62,7 +62,7 @@ impl Listeners {
         }
     }
 
-    /// The address for other instances.
+    /// The address that this services host advertises to other instances.
     pub(crate) fn advertised(&self, config: &Config) -> HostPort {
         let host = match &config.advertised {
             Some(advertised) if advertised.port != 0 => return advertised.clone(),

@@ -20,7 +20,7 @@ struct Requests {
 pub(crate) struct Metrics {
     requests: Mutex<BTreeMap<(&'static str, StatusCode), Requests>>,
     collectors: RwLock<Vec<Collector>>,
-    /// The collectors of metrics whose labels name users' objects.
+    /// The collectors of access-restricted metrics, whose labels contain the names of users' resources.
     restricted: RwLock<Vec<Collector>>,
 }
 

@@ -18,10 +18,10 @@ use tokio::time::{Instant, timeout, timeout_at};
 use crate::caller::{Caller, Resource};
 use crate::error::HttpError;
 
-/// How long after its start requests wait for a collection.
+/// How long requests wait for a service's report, measured from when its collection started.
 const MAX_WAIT: Duration = Duration::from_secs(3);
 const COLLECTION_TIMEOUT: Duration = Duration::from_secs(30);
-/// A report is reused for this many times as long as its collection took, up to `MAX_REUSE`.
+/// A service's status report is cached for this multiple of the time it took to collect, up to `MAX_REUSE`.
 const REUSE_FACTOR: u32 = 5;
 const MAX_REUSE: Duration = Duration::from_secs(10);
 /// A service report that is older than this is marked as unknown.
@@ -29,13 +29,13 @@ const MAX_AGE: Duration = Duration::from_secs(120);
 
 /// Collects a service's report. Returns `None` after the service has stopped.
 type Collect = Box<dyn Fn() -> Option<Pin<Box<dyn Future<Output = ServiceReport> + Send>>> + Send>;
-/// The last report, with the end of its collection.
+/// A service's most recent report, with the time at which its collection finished.
 type Latest = Option<(Instant, ServiceReport)>;
 
 struct Reporter {
     name: &'static str,
     collect: Collect,
-    /// The start of the current or last collection.
+    /// When the current or last collection of this service's status report started.
     started: Instant,
     task: Option<JoinHandle<()>>,
     latest: watch::Sender<Latest>,
@@ -102,7 +102,7 @@ impl Reporters {
     }
 }
 
-/// What the host knows of a service that it runs. Tasks are named `SERVICE/TASK`.
+/// Builds a service's report from its failed background tasks, which are named `SERVICE/TASK`.
 pub(crate) fn of_host(name: &str, instance: &str, failed_tasks: &[String]) -> ServiceReport {
     let failed = failed_tasks.iter().filter_map(|task| task.strip_prefix(name)?.strip_prefix('/'));
     let problem = |task| {
@@ -137,7 +137,8 @@ pub(crate) async fn restrict(mut report: Report, caller: &Caller) -> Result<Repo
     Ok(report)
 }
 
-/// Every kind has a sample with an empty subject. Without `names_subjects`, that sample counts all problems of its kind.
+/// Writes the reported problems as metrics. Every problem kind has a sample with an empty subject label; without `names_subjects`, that
+/// sample counts all problems of the kind.
 pub(crate) fn write_metrics(report: &Report, names_subjects: bool, text: &mut Text) {
     const PROBLEMS: &str = "headwater_services_problems";
     const UNKNOWN: &str = "headwater_services_state_unknown";

@@ -1,4 +1,4 @@
-//! The row that describes a service.
+//! The definition of a service that the host can run.
 
 use axum::Router;
 use axum::response::Response;
@@ -20,13 +20,15 @@ pub struct Service {
     pub start: fn(Context) -> Router,
     /// The service's conventional port, such as 8081 for the schema registry.
     pub usual_port: Option<u16>,
-    /// Whether `usual.ports` only warns if that port is taken. A service that is added must not fail a start that worked before.
+    /// Whether, with `usual.ports`, a conflict on the service's conventional port is only a warning. This keeps a newly added service
+    /// from breaking the startup of existing installations.
     pub is_usual_port_optional: bool,
     /// The environment variable in which `headwater run --services` passes its URL.
     pub url_variable: Option<&'static str>,
     /// The service's settings, named without its prefix.
     pub settings: &'static [Definition],
-    /// The media types of request bodies, in lower case. A request without `Content-Type` is accepted, a form never.
+    /// The accepted media types of request bodies, in lower case. A request without `Content-Type` is accepted too; HTML form submissions
+    /// never are.
     pub media_types: &'static [&'static str],
     /// Whether a request to this path uploads a file that need not be JSON. The host does not limit the nesting of such a body, so its
     /// handler must.

@@ -81,8 +81,8 @@ impl Sessions {
         self.cookie.get(headers).map(digest).filter(|key| self.current().contains_key(key))
     }
 
-    /// The sign-on session whose token the console has passed to another service. That request then lasts as long as the session, and
-    /// not only until the token expires.
+    /// Finds the single sign-on session for a bearer token that the console has forwarded to another service. The forwarded request can
+    /// then last as long as the session, beyond the token's expiry.
     pub(crate) fn find_by_token(&self, authorization: &HeaderValue) -> Option<Key> {
         let wanted = authorization.as_bytes().starts_with(b"Bearer ").then(|| digest(authorization))?;
         let has_token = |session: &Session| matches!(&session.credentials, SessionCredentials::SignOn(grant) if grant.has_valid_token(&wanted));

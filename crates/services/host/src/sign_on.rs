@@ -1,7 +1,7 @@
 //! Single sign-on with OpenID Connect: the authorization code flow with PKCE.
 //!
-//! The flow only obtains a token. The brokers verify it as they do any client's, so ACLs remain the only authorization. Tokens never reach
-//! the browser.
+//! Single sign-on only obtains an OAuth token. The brokers verify it like any client's token, so ACLs remain the only authorization.
+//! Tokens never reach the browser.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
@@ -28,10 +28,10 @@ const ATTEMPT_LIFETIME: Duration = Duration::from_secs(600);
 /// The maximum number of pending sign-ins. Beyond it, the oldest is dropped.
 const MAX_ATTEMPTS: usize = 4_096;
 const MAX_PAGE_BYTES: usize = 2_048;
-/// How long the reason for a failure waits for the sign-in page.
+/// How long the reason for a failed sign-in is kept for the sign-in page to show.
 const FAILURE_LIFETIME: Duration = Duration::from_secs(60);
 
-/// A sign-in whose browser is at the provider.
+/// A pending sign-in: the browser was redirected to the identity provider and has not returned yet.
 struct Attempt {
     state: Digest,
     /// The digest of the cookie of the browser that began the sign-in.
@@ -42,7 +42,7 @@ struct Attempt {
     expiry: Instant,
 }
 
-/// The query with which the provider sends the browser back.
+/// The query parameters of the OIDC provider's redirect back to the console.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct SignOnResponse {
@@ -65,7 +65,7 @@ pub(crate) struct RelyingParty {
 
 impl RelyingParty {
     pub(crate) fn new(registration: Registration, port: u16) -> Result<Self, StartError> {
-        // With Strict, a browser would not send the cookie when it returns from the provider.
+        // Use `SameSite=Lax`, because with `Strict` a browser would not send the cookie when it returns from the identity provider.
         let cookie =
             |purpose| Cookie::new(purpose, port, "Lax", registration.console_url.starts_with("https:"));
         Ok(Self {
@@ -114,7 +114,8 @@ impl<'a> SignOn<'a> {
         &self.party.provider.registration
     }
 
-    /// Where a browser begins. The URL is absolute, so that the cookie is set for the host to which the provider returns.
+    /// The URL at which a browser starts single sign-on. It is absolute, so that the cookie is set for the host to which the identity
+    /// provider redirects.
     #[must_use]
     pub fn url(&self) -> String {
         format!("{}/api/session/oidc", self.registration().console_url)
@@ -242,7 +243,7 @@ fn redirect(url: String, cookie: HeaderValue) -> Response {
     (StatusCode::SEE_OTHER, [(header::LOCATION, url)], [(header::SET_COOKIE, cookie)]).into_response()
 }
 
-/// Whether the console's URL with this text after it is a page of the console.
+/// Whether this path and query are a safe redirect target after sign-in: a page below the console's URL.
 fn is_page(text: &str) -> bool {
     let path = text.split(['?', '#']).next().unwrap_or_default().to_ascii_lowercase().replace("%2e", ".");
     text.len() <= MAX_PAGE_BYTES

@@ -21,13 +21,13 @@ pub(crate) fn open(directory: &Path, cluster_id: &str) -> io::Result<PathBuf> {
     Ok(state.join(name))
 }
 
-/// Whether a service has state, of any cluster.
+/// Whether `directory` contains stored state of this service for any cluster id.
 pub(crate) fn exists(directory: &Path, service: &str) -> bool {
     let mut clusters = fs::read_dir(directory.join(STATE)).into_iter().flatten().flatten();
     clusters.any(|cluster| cluster.path().join(service).is_dir())
 }
 
-/// State can hold copies of records, so only its owner may read it.
+/// Creates a state directory that only its owner can read, because state can contain copies of records.
 pub(crate) fn create(directory: &Path) -> io::Result<()> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(directory)
 }
@@ -46,7 +46,7 @@ pub fn delete_state(directory: &Path) -> io::Result<()> {
     }
 }
 
-/// A cluster id is any text that `storage format` was given, so it is percent-encoded.
+/// The directory name for a cluster's state. The cluster id is percent-encoded, because `storage format` accepts any text as an id.
 fn file_name(cluster_id: &str) -> String {
     format!("cluster-{}", headwater_http::percent_encode_name(cluster_id))
 }

@@ -50,7 +50,8 @@ impl Tasks {
         self.spawn_boxed(name, Box::pin(task));
     }
 
-    /// Not generic, so that tokio's task code is compiled once and not for each type of future.
+    /// Spawns a named background task. It takes a boxed future, so that tokio's task code is compiled once instead of for each future
+    /// type.
     fn spawn_boxed(&self, name: String, task: Pin<Box<dyn Future<Output = TaskResult> + Send>>) {
         {
             let mut records = self.records();
@@ -60,7 +61,7 @@ impl Tasks {
         let (tasks, handle) = (self.clone(), self.runtime.spawn(task));
         let watch = async move {
             let outcome = match handle.await {
-                // The runtime has stopped.
+                // Do not report a cancelled task as failed: cancellation means that the runtime has stopped.
                 Err(error) if error.is_cancelled() => Ok(()),
                 outcome => outcome.unwrap_or_else(|panic| Err(panic.into())),
             };

@@ -58,12 +58,13 @@ fn modified(store: &Store) -> Option<SystemTime> {
 fn acceptor(store: &Store) -> Result<TlsAcceptor, Unusable> {
     let config = Acceptor::rustls_config(&Identity::load(store, &read)?, &Protocols::new(&[], &[])?);
     let mut config = Arc::unwrap_or_clone(config);
-    // The server's order decides, so only a client without HTTP/1 gets HTTP/2.
+    // List HTTP/1 first in ALPN. The server's order has priority, so only a client without HTTP/1 gets HTTP/2.
     config.alpn_protocols = ["http/1.1", "http/1.0", "h2"].map(Vec::from).into();
     Ok(Arc::new(config).into())
 }
 
-/// The CAs of other instances: the host's trust store, else that of the Kafka clients. `None` means the system's.
+/// The trust store for connections to other service instances: `headwater.services.ssl.truststore.*`, or else the Kafka clients' trust
+/// store. `None` means the system's CAs.
 pub(crate) fn peer_trust_store(
     settings: &Settings,
     client: &Properties,

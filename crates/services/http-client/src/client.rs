@@ -193,7 +193,7 @@ impl Client {
         while let Some(chunk) = response.chunk().await.map_err(outage)? {
             if body.len() + chunk.len() > limit {
                 if !status.is_success() {
-                    // The status of an error matters more than its text.
+                    // Truncate an oversized error response instead of failing, so that its HTTP status is still reported.
                     break;
                 }
                 let message = format!("The response from {} is larger than {limit} bytes", origin(&url));
@@ -221,7 +221,7 @@ fn redirected(mut request: Request, response: &Response) -> Option<Request> {
 
 fn causes(error: &(dyn Error + 'static)) -> String {
     let chain = std::iter::successors(Some(error), |&error| error.source());
-    // The outer errors of hyper only name the stage, such as "client error (Connect)".
+    // Omit hyper's wrapper errors, which only name the stage, such as "client error (Connect)".
     let texts: Vec<String> =
         chain.map(ToString::to_string).filter(|text| !text.starts_with("client error")).collect();
     texts.join(": ")

@@ -15,7 +15,7 @@ pub trait Destination: Send {
     /// Sends one request with as many of the first records as fit, at least one.
     async fn send(&mut self, records: &[SinkRecord]) -> Exchange;
 
-    /// Whether `send` leaves this record out.
+    /// Whether `send` skips this record instead of delivering it to the destination.
     fn omits(&self, _record: &SinkRecord) -> bool {
         false
     }
@@ -35,13 +35,13 @@ pub trait Destination: Send {
 
 /// One attempt to send some records.
 pub struct Exchange {
-    /// The number of records.
+    /// The number of records in the HTTP request.
     pub count: usize,
     /// The response, if there was one.
     pub response: Option<Response>,
-    /// A data error if one of the records is at fault.
+    /// The outcome of the HTTP request. A failure caused by one of the records is a data error.
     pub result: Result<()>,
-    /// Whether an error counts only after the retries are used up.
+    /// Whether a failed request is retried, so that its error is reported only after the retries are exhausted.
     pub is_retried: bool,
 }
 
@@ -53,7 +53,8 @@ impl Exchange {
     }
 }
 
-/// The task of a [`Destination`]. Its state outlasts a `put`, so that a retry or the search for a bad record continues in the next.
+/// The sink task that sends records to an HTTP [`Destination`]. It keeps state between `put` calls, so that retries and the search for a
+/// bad record can continue in the next call.
 pub struct Delivery<D> {
     destination: D,
     context: Context,
@@ -86,7 +87,8 @@ impl<D: Destination> Delivery<D> {
         self.remaining_retries.back_off(exchange.response.as_ref().and_then(Response::retry_after), put).await
     }
 
-    /// Handles the final result for the first unacknowledged records.
+    /// Handles an HTTP request's final outcome after retries. If the server rejected the data of several records, they are resent in two
+    /// halves.
     fn settle(&mut self, exchange: Exchange, records: &[SinkRecord], put: &mut PutContext) -> Result<()> {
         let Exchange { count, response, result, .. } = exchange;
         let first = put.acknowledged();

@@ -10,7 +10,7 @@
 //! - A failure to connect, send or receive is retriable. So are the statuses 408, 429 and most of 5xx.
 //! - Proxy variables of the environment are ignored, as by Java connectors.
 //!
-//! What it does not know: offsets, and any particular API.
+//! Out of scope: Kafka offsets, and the details of any particular HTTP API.
 
 #![warn(missing_docs)]
 

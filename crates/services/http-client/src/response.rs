@@ -38,7 +38,7 @@ impl Response {
         self.headers.get(name)?.to_str().ok()
     }
 
-    /// See [`is_retriable`].
+    /// Whether the response's status means that a retry may succeed; see [`is_retriable`].
     #[must_use]
     pub fn is_retriable(&self) -> bool {
         is_retriable(self.status.as_u16())

@@ -9,13 +9,13 @@ use headwater_connector_api::PutContext;
 const MAX_BACKOFF: Duration = Duration::from_secs(10);
 /// A longer `Retry-After` is shortened to this, because a task in [`Retries::wait`] neither polls nor pauses.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(60);
-/// The total wait after which a request is not repeated, for the same reason.
+/// The total backoff after which a request is not retried, because a waiting task can neither poll nor pause.
 const MAX_TOTAL_WAIT: Duration = Duration::from_secs(60);
 
 /// Exponential back-off with jitter for a few attempts.
 ///
-/// The worker retries every outage without limit, but it restarts the task, which rebalances its group. A few attempts in the
-/// connector avoid that after a single 429 or 503.
+/// The Connect worker also retries outages, without limit, but by restarting the task, which rebalances its group. Retrying a request in
+/// the connector first avoids that after a single HTTP 429 or 503.
 #[derive(Clone, Copy, Debug)]
 pub struct Retries {
     max_retries: u32,
@@ -41,7 +41,8 @@ impl Retries {
         is_repeated
     }
 
-    /// As [`Self::wait`], within the time budget of a `put`. Check [`PutContext::should_yield`] before the next attempt.
+    /// Waits before a retry like [`Self::wait`], but within the time budget of a `put`. Check [`PutContext::should_yield`] before the
+    /// next attempt.
     pub async fn back_off(&mut self, retry_after: Option<Duration>, put: &mut PutContext) -> bool {
         let (wait, is_repeated) = self.next(retry_after);
         put.back_off(wait).await;

@@ -96,7 +96,7 @@ impl<S: Send + 'static> TestServer<S> {
         &self.url
     }
 
-    /// The state. Requests wait while it is held.
+    /// Locks the mock server's state. Request handlers block until the guard is dropped.
     pub fn state(&self) -> MutexGuard<'_, S> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

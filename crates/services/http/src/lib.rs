@@ -5,7 +5,7 @@
 //! - The path is sent unchanged. reqwest, which the connectors use for proxies and pooling, would resolve a subject named `..`.
 //! - Redirects are not followed, and no proxy is used.
 //!
-//! What it does not know: credentials, retries and the time limit of a request.
+//! Credentials, retries and request timeouts are the caller's responsibility.
 
 #![warn(missing_docs)]
 
@@ -48,7 +48,7 @@ pub enum Error {
     /// Connecting or the TLS handshake has failed.
     #[error(transparent)]
     Connect(#[from] io::Error),
-    /// No certificate can have this host name.
+    /// The host name is not a valid TLS server name.
     #[error(transparent)]
     HostName(#[from] InvalidDnsNameError),
     /// The connection was lost, or the server does not speak HTTP.

@@ -1,7 +1,8 @@
 //! An idempotent consumer: each record changes a PostgreSQL database once, however often it is delivered.
 //!
-//! A handler opens a transaction, claims the record in it, and makes its changes only if the claim succeeds. The claim is a row, so it
-//! commits or rolls back with those changes. Of two concurrent claims, the second waits for the end of the first transaction.
+//! A handler opens a database transaction, claims the record by writing a row that identifies it, and makes its changes only if the
+//! record was not claimed before. That row commits or rolls back with the changes. A concurrent claim of the same record waits until the
+//! first transaction ends.
 //!
 //! ```no_run
 //! # async fn f(database: &mut tokio_postgres::Client, id: &[u8]) -> Result<(), tokio_postgres::Error> {
@@ -19,10 +20,11 @@
 //! | needs | a unique id in each event | each partition's records in order |
 //! | stores | a row for each event, until [`forget_ids`] | two rows for each partition |
 //!
-//! `consumer` names what must happen once, usually the group. Each statement is one round trip and prepares nothing, so it also works
-//! through a pooler in transaction mode. `examples/balances.rs` is a whole program, which `conformance/scenarios/errors` kills.
+//! The `consumer` argument is the scope of deduplication, usually the group id. Each SQL statement is one round trip and is not prepared,
+//! so it also works through a connection pooler in transaction mode. `examples/balances.rs` is a complete program, which
+//! `conformance/scenarios/errors` crash-tests.
 //!
-//! **It does not know** how records are consumed, or how the connection is made.
+//! Consuming records and connecting to the database are the caller's responsibility.
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]
@@ -56,7 +58,8 @@ CREATE TABLE IF NOT EXISTS consumed_offsets (
 /// # Errors
 /// The database's error.
 pub async fn create_tables(database: &Client) -> Result<(), Error> {
-    // Concurrent `CREATE TABLE IF NOT EXISTS` can fail. The statements of one query are one transaction, which holds the lock.
+    // Take an advisory lock, because concurrent `CREATE TABLE IF NOT EXISTS` can fail. The statements of one query run in one
+    // transaction, which holds the lock.
     database.batch_execute(&format!("SELECT pg_advisory_xact_lock(hashtext('consumed_ids')); {TABLES}")).await
 }
 
@@ -74,7 +77,8 @@ pub async fn claim_id(
     Ok(transaction.execute_typed(insert, &[(&consumer, Type::TEXT), (&id, Type::BYTEA)]).await? == 1)
 }
 
-/// Claims an offset, and then stores the topic id in a row with the topic `NAME@id`. A column for it would break existing tables.
+/// The SQL that records an offset as processed, and returns a row only if the offset is new. The topic id is stored in an extra row for
+/// the topic `NAME@id`, because adding a column would break existing tables.
 const CLAIM_OFFSET: &str = "\
 WITH claimed AS (
     INSERT INTO consumed_offsets AS seen (consumer, topic, partition, last_offset) VALUES ($1, $2, $3, $4)
@@ -84,7 +88,8 @@ WITH claimed AS (
     ON CONFLICT (consumer, topic, partition) DO UPDATE SET last_offset = $5 WHERE seen.last_offset <> $5
 ) SELECT 1 FROM claimed";
 
-/// Returns a row if the last claim had another topic id. A `DO` block has no parameters, so it gets its message from a setting.
+/// SQL that returns a row if the partition's last consumed offset was stored under a different topic id. It puts the error message in a
+/// PostgreSQL setting, because the `DO` block that raises it cannot take parameters.
 const CHECK_TOPIC_ID: &str = "\
 SELECT set_config('headwater.claim_error', format(
     'Topic %1$s was restored, mirrored or recreated since the last claim, so offset %2$s of partition %3$s may be a new record. \
@@ -94,9 +99,11 @@ FROM consumed_offsets WHERE consumer = $1 AND topic = $2 || '@id' AND partition 
 
 const TOPIC_REPLACED_SQLSTATE: &str = "KT001";
 
-/// Records a record's offset, and returns false unless it is after the last one of its partition.
+/// Stores the record's offset as processed. Returns false for a duplicate: an offset that is not above the last one stored for its
+/// partition.
 ///
-/// A record that is handled after a later one counts as seen, so do not use this with parallel keys.
+/// Do not use this when a partition's keys are processed in parallel: a record handled after one with a higher offset is treated as a
+/// duplicate.
 ///
 /// # Errors
 /// As [`claim_id`]. It also fails if the offset was claimed under another topic id, because a recreated or restored topic uses
@@ -107,7 +114,7 @@ pub async fn claim_offset(
     record: &ConsumerRecord,
 ) -> Result<bool, Error> {
     let topic = &*record.topic;
-    // Half of a random id is enough to notice that it has changed.
+    // Store only 64 bits of the random topic id, which is enough to detect a change.
     let topic_id = record.topic_id.0 as i64;
     let parameters: [(&(dyn ToSql + Sync), Type); 5] = [
         (&consumer, Type::TEXT),
@@ -119,7 +126,7 @@ pub async fn claim_offset(
     if transaction.execute_typed(CLAIM_OFFSET, &parameters).await? == 1 {
         return Ok(true);
     }
-    // A second statement also sees a concurrent claim that the first one has waited for.
+    // Check the topic id in a separate statement, which also sees a concurrent transaction that the offset update had to wait for.
     if transaction.execute_typed(CHECK_TOPIC_ID, &parameters).await? == 1 {
         let raise = format!(
             "DO $$ BEGIN RAISE SQLSTATE '{TOPIC_REPLACED_SQLSTATE}' USING MESSAGE = current_setting('headwater.claim_error'); END $$"

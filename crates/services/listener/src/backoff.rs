@@ -47,7 +47,8 @@ impl Backoff {
 
     /// The delay after `retried` retries, or `None` if they are used up.
     pub(crate) fn delay(&self, retried: u32) -> Option<Duration> {
-        // Spring cuts each delay to whole milliseconds before it multiplies, and the delays are part of the retry topics' names.
+        // Truncate each delay to whole milliseconds before multiplying, as Spring Kafka does. The delays must match Spring's because they
+        // appear in the retry topic names.
         let max_ms = self.max_delay.as_millis() as u64;
         let mut delay_ms = (self.initial.as_millis() as u64).min(max_ms);
         for _ in 0..retried {

@@ -1,4 +1,4 @@
-//! Produces the workers' output and commits the offsets that it belongs to.
+//! Produces the records that the listener's handlers emit, and commits the offsets of the input records that caused them.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,8 @@ pub(crate) enum Committer {
     Transactional(SharedTransactionalProducer),
 }
 
-/// Whether the group has rejected a commit because of a rebalance. The next commit succeeds, or the partitions are lost.
+/// Whether an offset commit failed because of a rebalance. Afterwards either the next commit succeeds, or the consumer loses its
+/// partitions.
 fn is_rebalancing(error: &Error) -> bool {
     use ErrorCode::{
         FencedMemberEpoch, IllegalGeneration, RebalanceInProgress, StaleMemberEpoch, UnknownMemberId,
@@ -28,7 +29,7 @@ fn is_rebalancing(error: &Error) -> bool {
     )
 }
 
-/// The partitions for which `offset_of` is after the last commit.
+/// The offsets to commit: those returned by `offset_of` that are past their partition's last committed offset.
 pub(crate) fn advanced(partitions: &Partitions, offset_of: impl Fn(&Partition) -> i64) -> Offsets {
     partitions
         .iter()
@@ -68,7 +69,7 @@ fn note_committed(partitions: &mut Partitions, offsets: &Offsets) {
 }
 
 impl Committer {
-    /// Commits the finished prefix of each partition.
+    /// Commits, for each partition, the offset before which all records are finished.
     pub async fn commit(&mut self, consumer: &SharedConsumer, partitions: &mut Partitions) -> Result<()> {
         // Read the offsets before taking the output, so that the output of every record before them is included.
         let offsets = advanced(partitions, Partition::finished_to);
@@ -105,7 +106,8 @@ async fn produce(producer: &SharedProducer, partitions: &Partitions) -> Result<(
     Ok(())
 }
 
-/// The output of records after the finished prefix stays for a later transaction: after a crash those records are handled again.
+/// Produces the handlers' output and commits `offsets` in one transaction. Output of later records is kept for a later transaction,
+/// because a crash would reprocess them.
 async fn transact(
     producer: &mut SharedTransactionalProducer,
     consumer: &SharedConsumer,
@@ -118,7 +120,7 @@ async fn transact(
         let output: Vec<_> =
             shared.output().iter().filter(|(cause, _)| *cause < end).map(|(_, it)| it.clone()).collect();
         for record in output {
-            // The commit waits for the delivery.
+            // Do not await each record's delivery, because the transaction commit waits for all of them.
             drop(transaction.enqueue(record).await?);
         }
     }

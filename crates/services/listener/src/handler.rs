@@ -21,7 +21,7 @@ pub struct Message<T> {
     pub value: Option<T>,
     /// The record as it was read, from the source topic or from a retry topic.
     pub record: Arc<ConsumerRecord>,
-    /// Counts the attempts in place, from 1. It starts again in each retry topic, and after a restart.
+    /// The number of this handler attempt for the record, from 1. The count restarts in each retry topic, and when the listener restarts.
     pub attempt: u32,
 }
 
@@ -60,7 +60,7 @@ impl Output for Vec<Record> {
 /// Why a call of the handler failed.
 pub(crate) enum CallError {
     Failed(Failure),
-    /// The deserializer cannot reach its schema registry. That says nothing about the record.
+    /// The deserializer cannot reach its schema registry. The record itself may be valid.
     Unavailable(headwater_client::Error),
 }
 

@@ -23,7 +23,7 @@ use crate::worker::Context;
 use crate::{Backoff, Failure, Guarantee, Message, Output};
 
 const MAX_REQUEST_SIZE: &str = "max.request.size";
-/// A consumer needs a connection and a group for each delay.
+/// The maximum number of retry topics. Each needs its own consumer group and connection.
 const MAX_RETRY_TOPICS: usize = 32;
 /// A transaction lasts only for one commit. After a crash, the next owner of the partitions waits this long at most.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(10);
@@ -67,7 +67,8 @@ impl Listener {
         self
     }
 
-    /// Retries in place for errors of type `E`, also as the source of another error. The first matching call applies.
+    /// Retries a record in place with `backoff` if the handler's error, or one of its causes, has type `E`. If several such rules match,
+    /// the first one added applies.
     pub fn retry_on<E: StdError + 'static>(mut self, backoff: Backoff) -> Listener {
         self.policy.in_place_by_kind.push((|error| error.is::<E>(), backoff));
         self
@@ -192,7 +193,8 @@ async fn committer(producer: ProducerBuilder, group: &str, guarantee: Guarantee)
     if guarantee != Guarantee::ExactlyOnce {
         return producer.build().map(Committer::Plain);
     }
-    // The group's generation fences a previous owner of the partitions (KIP-447), so the id only has to be unique.
+    // Use a random transactional id. It need not be stable, because the group generation fences a previous owner of the partitions
+    // (KIP-447).
     let unique = std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), std::process::id());
     let producer = producer.set("transaction.timeout.ms", TRANSACTION_TIMEOUT.as_millis());
     producer.build_transactional(&format!("{group}-{unique:016x}")).await.map(Committer::Transactional)

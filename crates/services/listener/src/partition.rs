@@ -10,11 +10,11 @@ use headwater_client::shared::ConsumerRecord;
 use headwater_client::{Record, Uuid};
 use tokio::sync::watch;
 
-/// Fetching pauses when so many records or bytes are unfinished, or wait for an earlier record to be committed.
+/// Fetching of a partition pauses once this many records (or bytes) are unprocessed, or cannot be committed until an earlier record is.
 const MAX_RECORDS: usize = 10_000;
 const MAX_BYTES: usize = 16 << 20;
 
-/// Records with the same queue key are handled in order.
+/// Selects a record's work queue within a partition. Records in the same queue are handled in order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum QueueKey {
     Partition,
@@ -23,12 +23,12 @@ pub(crate) enum QueueKey {
     Offset(i64),
 }
 
-/// What a partition shares with its workers.
+/// The state shared by a partition and the workers that handle its records: pending output, the stop signal and at-most-once progress.
 pub(crate) struct Shared {
     /// Records to produce, each with the offset that caused it.
     output: Mutex<Vec<(i64, Record)>>,
     pub is_stopping: watch::Sender<bool>,
-    /// With at most once, the offset after the last record that was passed to the handler.
+    /// For at-most-once delivery, the offset after the last record that was passed to the handler.
     pub started_to: AtomicI64,
 }
 
@@ -54,7 +54,7 @@ impl Job {
 
 #[derive(Default)]
 struct Queue {
-    /// The progress of the job that is running, or that stopped early.
+    /// The first unfinished offset of this queue's job, while the job is running or after it stopped early.
     running: Option<Arc<AtomicI64>>,
     waiting: Vec<Arc<ConsumerRecord>>,
 }
@@ -62,7 +62,8 @@ struct Queue {
 pub(crate) struct Partition {
     pub shared: Arc<Shared>,
     pub is_paused: bool,
-    /// The log was truncated or recreated, so its offsets are used again. Fetching pauses until these records are finished.
+    /// Whether fetching is paused until the records in progress are finished, because the log was truncated or recreated and reuses their
+    /// offsets.
     pub is_draining: bool,
     topic_id: Uuid,
     /// Each leader epoch that was read, with its first offset.
@@ -72,7 +73,7 @@ pub(crate) struct Partition {
     /// The offset after the last record that was read.
     pub end: i64,
     queues: HashMap<QueueKey, Queue>,
-    /// The queues with waiting records and no job.
+    /// The keys of the record queues that have waiting records and that no worker is processing.
     ready: Vec<QueueKey>,
     jobs: usize,
     records: usize,
@@ -131,7 +132,7 @@ impl Partition {
         }
     }
 
-    /// The next job that can start.
+    /// Takes the waiting records of an idle queue as the next job for a worker. `None` if no queue is ready or the partition is stopping.
     pub fn next_job(&mut self) -> Option<Job> {
         if *self.shared.is_stopping.borrow() {
             return None;

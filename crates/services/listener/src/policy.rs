@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::{Backoff, Failure};
 
-/// How often the effects of a record can happen.
+/// The listener's delivery guarantee: at most once, at least once or exactly once.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Guarantee {
     /// Offsets are committed before the handler runs, and nothing is retried. A crash skips the records that were read.
@@ -20,7 +20,7 @@ pub enum Guarantee {
 
 type IsKind = fn(&(dyn Error + 'static)) -> bool;
 
-/// Ten attempts in all, as with Spring Kafka's `DefaultErrorHandler`.
+/// The default for retrying a failed record in place: ten attempts without delay, as with Spring Kafka's `DefaultErrorHandler`.
 const DEFAULT_IN_PLACE: Backoff = Backoff::fixed(Duration::ZERO, 9);
 
 #[derive(Debug, Default)]

@@ -6,10 +6,10 @@ use headwater_client::ConsumedRecord;
 use headwater_client::shared::ConsumerRecord;
 
 const MAX_RECORDS: usize = 8192;
-/// A record with more capacity for its key and value is freed.
+/// The largest key and value buffer capacity, in bytes, that the pool keeps for reuse. Larger records are freed.
 const MAX_CAPACITY: usize = 1024;
 
-/// Only the pool refers to its records.
+/// A pool of reusable record allocations, none of which is referenced elsewhere.
 #[derive(Default)]
 pub(crate) struct RecordPool(Vec<Arc<ConsumerRecord>>);
 
@@ -39,7 +39,7 @@ impl RecordPool {
         shared
     }
 
-    /// Keeps the small records that no handler still holds.
+    /// Returns records to the pool for reuse, if their buffers are small and no handler still references them.
     pub fn recycle(&mut self, records: Vec<Arc<ConsumerRecord>>) {
         let capacity = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::capacity);
         for mut shared in records.into_iter().take(MAX_RECORDS - self.0.len()) {

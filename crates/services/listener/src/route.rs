@@ -1,5 +1,5 @@
-//! Where a failed record goes next, and its headers there. Both are Spring Kafka's: those of `@RetryableTopic` if there are retry topics,
-//! and otherwise those of `DeadLetterPublishingRecoverer`.
+//! Selects the retry or dead-letter topic for a failed record, and builds its headers. Both follow Spring Kafka: `@RetryableTopic` if
+//! there are retry topics, otherwise `DeadLetterPublishingRecoverer`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::{Backoff, Failure};
 const ATTEMPTS: &str = "retry_topic-attempts";
 const ORIGINAL_TIMESTAMP: &str = "retry_topic-original-timestamp";
 const DUE_TIMESTAMP: &str = "retry_topic-backoff-timestamp";
-/// The one header that has `dlt-` in its name in retry topics too.
+/// The header for the original consumer group. Unlike other headers, its name contains `dlt-` in retry topics too.
 const GROUP: &str = "kafka_dlt-original-consumer-group";
 /// Longer texts of an error are cut, so that they cannot make the record too large.
 const MAX_ERROR_BYTES: usize = 2_048;
@@ -20,7 +20,7 @@ const MAX_ERROR_BYTES: usize = 2_048;
 const BATCH_OVERHEAD_BYTES: usize = 128;
 const HEADER_OVERHEAD_BYTES: usize = 10;
 
-/// A set of topics with one consumer: the source topics, or their retry topics of one delay.
+/// One stage of the retry chain, with its own consumer: either the source topics, or their retry topics for one delay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Hop {
     /// The suffix appended to the source topic names and to the group id.
@@ -68,16 +68,19 @@ impl Routes {
         }
     }
 
-    /// How long a record that was read at `hop` still has to wait. A wrong header cannot make that longer than the hop's delay.
+    /// How long a record read from retry stage `hop` must still wait before it is retried. The result is capped at that stage's delay, in
+    /// case the due-time header is wrong.
     pub fn remaining_delay(&self, hop: usize, record: &ConsumerRecord, now_ms: i64) -> Duration {
         let due_ms = record.header(DUE_TIMESTAMP).and_then(read_big_integer).unwrap_or(0);
         Duration::from_millis(due_ms.saturating_sub(now_ms).max(0).unsigned_abs()).min(self.hops[hop].delay)
     }
 
-    /// What to write for a record that has failed at `hop`: its copy for the next retry topic or the dead-letter topic.
+    /// Builds the copy of a failed record for the next retry topic or the dead-letter topic. `hop` is the position in the chain of retry
+    /// topics at which it failed.
     ///
-    /// A record that was compressed in its own topic can be too large for those. It would end the listener at each start, so it
-    /// becomes a dead letter without key, value and own headers. `headwater redrive` reads such a record from its source.
+    /// A record that was compressed in its source topic can be too large for the retry or dead-letter topic, which would stop the
+    /// listener after every restart. It is therefore dead-lettered without its key, value and own headers; `headwater redrive` reads them
+    /// from the source topic.
     pub fn forward(&self, hop: usize, record: &ConsumerRecord, failure: &Failure, now_ms: i64) -> Record {
         let is_retried = !failure.is_permanent && attempts(record) <= self.retries;
         let copy = self.copy(hop, record, failure, is_retried, now_ms);
@@ -197,7 +200,7 @@ mod tests {
 
     const SECOND: Duration = Duration::from_secs(1);
 
-    /// The topics through which a record goes that always fails.
+    /// The retry and dead-letter topics that a record passes through if it always fails.
     fn path(retry_topics: Backoff) -> Vec<String> {
         let routes = Routes::new("g", retry_topics, "-dlt");
         let (mut record, mut path) = (ConsumerRecord::default(), Vec::new());

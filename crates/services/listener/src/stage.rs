@@ -1,5 +1,5 @@
-//! The consumer of one hop: it reads records, starts workers, commits, and gives partitions up. It polls while workers retry, so a long
-//! back-off does not remove the member from its group.
+//! The consumer of the source topics, or of the retry topics with one delay. It reads records, starts workers, commits and handles
+//! revocations. It keeps polling while workers retry, so a long backoff does not remove it from its group.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -7,9 +7,10 @@ use headwater_client::{Error, ErrorCode, Result};
 use crate::route::{Destination, Routes};
 
 const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
-/// Kafka's default for that setting, which is assumed if a topic's settings cannot be read.
+/// Kafka's default `max.message.bytes`, which is assumed if a topic's settings cannot be read.
 const DEFAULT_MAX_MESSAGE_BYTES: usize = 1_048_588;
-/// A new topic allows this much more than its source, so that the largest record still fits with the headers of its failures.
+/// How much larger the record size limit of a new retry or dead-letter topic is than its source topic's, so that the largest record still
+/// fits after the failure headers are added.
 const HEADROOM_BYTES: usize = 64 << 10;
 /// The maximum request size: half of the producer's default `buffer.memory`.
 const MAX_REQUEST_BYTES: usize = 16 << 20;
@@ -58,7 +59,7 @@ async fn find_or_create(admin: &SharedAdmin, topic: &str, source: Destination) -
         .create_topic(NewTopic { partitions: Some(source.partitions), configs, ..NewTopic::new(topic) })
         .await
     {
-        // Another member was faster, and this broker may not know the topic yet.
+        // Another member created the topic first. Tolerate a failed describe, because this broker may not know the topic yet.
         Err(error) if error.is(ErrorCode::TopicAlreadyExists) => {
             Ok(describe(admin, topic).await.unwrap_or(Destination { partitions: 0, ..source }))
         }

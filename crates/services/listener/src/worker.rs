@@ -22,7 +22,8 @@ pub(crate) struct Context<H> {
     pub handler: H,
     pub policy: Policy,
     pub routes: Routes,
-    /// Limits the handler calls if keys are handled in parallel. A record that waits for a retry holds no permit.
+    /// Limits the number of concurrent handler calls when record keys are processed in parallel. A record that waits for a retry holds no
+    /// permit.
     pub calls: Option<Semaphore>,
 }
 
@@ -35,9 +36,9 @@ struct Worker<'a, H> {
     job: &'a Job,
 }
 
-/// Returns the job when all its records are finished, or when its partition stops.
+/// Passes a job's records to the handler. Returns the job once all are processed, or once processing of its partition is stopped.
 pub(crate) async fn run<H: Handler>(context: Arc<Context<H>>, hop: usize, job: Job) -> Job {
-    // `Job::unfinished` says how far a stopped job has come.
+    // Return the job even if it was stopped early, because `Job::unfinished` records its progress.
     let (Ok(()) | Err(Stopped)) = Worker { context: &context, hop, job: &job }.run().await;
     job
 }
@@ -50,7 +51,7 @@ impl<H: Handler> Worker<'_, H> {
     async fn run(&self) -> Result<(), Stopped> {
         let (records, may_repeat) =
             (&self.job.records, self.context.policy.guarantee != Guarantee::AtMostOnce);
-        // Each record of a retry topic has its own due time.
+        // Handle the records of a retry topic one at a time, because each has its own due time.
         let batch_size = if self.hop == 0 { H::MAX_RECORDS } else { 1 };
         for start in (0..records.len()).step_by(batch_size) {
             let end = records.len().min(start + batch_size);
@@ -76,7 +77,8 @@ impl<H: Handler> Worker<'_, H> {
         Ok(())
     }
 
-    /// The handler's output, or the record's copy for the next topic.
+    /// Handles a record with in-place retries. Returns the handler's output, or on failure the record for the next retry or dead-letter
+    /// topic.
     async fn handle(&self, record: &Arc<ConsumerRecord>) -> Result<Vec<Record>, Stopped> {
         if self.hop > 0 {
             self.sleep(self.context.routes.remaining_delay(self.hop, record, now_ms())).await?;
@@ -133,7 +135,7 @@ impl<H: Handler> Worker<'_, H> {
         vec![copy]
     }
 
-    /// The job's records up to `index` are finished.
+    /// Marks the job's records up to and including `index` as finished, and queues their output.
     fn finish(&self, index: usize, output: Vec<Record>) {
         let Job { records, unfinished, partition, .. } = self.job;
         if !output.is_empty() {
@@ -144,7 +146,7 @@ impl<H: Handler> Worker<'_, H> {
 
     async fn sleep(&self, delay: Duration) -> Result<(), Stopped> {
         if delay.is_zero() {
-            // A handler that never waits must not keep the stage from running.
+            // Yield cooperatively, so that a handler that never awaits cannot starve the consumer's poll loop.
             tokio::task::coop::consume_budget().await;
             return Ok(());
         }

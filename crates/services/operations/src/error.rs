@@ -31,14 +31,14 @@ impl Error {
 }
 
 fn client_message(error: &headwater_client::Error) -> String {
-    // FindCoordinator responses have an empty error message.
+    // Fall back to the error code's description if the message is empty, as in FindCoordinator responses.
     match error.code().filter(|_| error.message().is_empty()) {
         Some(code) => code.message().to_owned(),
         None => error.to_string(),
     }
 }
 
-/// The results of a request about several subjects, or the first failure.
+/// Unwraps the per-resource results of an admin request, or returns the first error with its resource's name.
 pub(crate) fn all<K: fmt::Display, T>(each: headwater_client::admin::Each<K, T>) -> Result<Vec<(K, T)>> {
     let checked = each.into_iter().map(|(subject, result)| match result {
         Ok(value) => Ok((subject, value)),

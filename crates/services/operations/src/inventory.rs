@@ -71,7 +71,8 @@ impl Inventory {
         Ok(Self::new(view, described))
     }
 
-    /// The inventory without the directories of brokers that do not respond, and what it lacks.
+    /// Builds the cluster inventory from the brokers that respond. Also returns what is missing from it: unresponsive brokers and hidden
+    /// topics.
     pub(crate) async fn survey(admin: &Admin) -> Result<(Self, Vec<Unknown>)> {
         let (view, silent) = probed_view(admin).await?;
         let responding: Vec<_> = view.brokers().into_iter().filter(|id| !silent.contains(id)).collect();
@@ -80,7 +81,7 @@ impl Inventory {
         Ok((Self::new(view, described), Unknown::list(silent, hidden)))
     }
 
-    /// As [`Self::of`], but it fails if a broker does not respond or a topic is hidden from the user.
+    /// Reads the cluster's inventory like [`Self::of`], but fails if a broker does not respond or the user may not describe a topic.
     pub async fn complete(admin: &Admin) -> Result<Self> {
         let (inventory, unknown) = Self::survey(admin).await?;
         if unknown.is_empty() {
@@ -135,7 +136,7 @@ impl TopicSettings {
         Self::describe(admin, topics, names, &[ErrorCode::UnknownTopicOrPartition]).await
     }
 
-    /// As [`Self::of`], without the topics whose settings the user may not read.
+    /// Describes topic settings like [`Self::of`], but skips topics whose settings the user may not read.
     pub(crate) async fn of_readable(
         admin: &Admin,
         topics: &[String],
@@ -195,14 +196,14 @@ pub(crate) fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// The names of the topics in a view.
+/// The names of the topics in a snapshot of the cluster's state.
 pub(crate) fn topic_names(view: &View) -> Vec<String> {
     let mut names: Vec<_> = view.partitions.iter().map(|it| it.name.topic.clone()).collect();
     names.dedup();
     names
 }
 
-/// Looks the same kind of offset up in each partition.
+/// Lists the offset that `spec` selects, such as the earliest or latest, for each partition.
 pub(crate) async fn offsets<'a>(
     admin: &Admin,
     partitions: impl IntoIterator<Item = &'a TopicPartition>,

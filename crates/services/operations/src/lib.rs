@@ -1,4 +1,5 @@
-//! Operates a cluster from outside, with Kafka's requests, so that all but the writing of exact copies also works on Apache Kafka.
+//! Cluster operations implemented as a client of the Kafka protocol. All of them also work on Apache Kafka, except writing topic copies
+//! that preserve offsets.
 //!
 //! - [`balance`] plans and carries out moves of replicas and leaders.
 //! - [`placement`] chooses the brokers for new replicas.
@@ -10,10 +11,10 @@
 //! - [`remote_metadata`] reads and repairs the metadata of tiered storage.
 //! - [`exact`] writes the copies of a restore or a mirror.
 //!
-//! Each reads the cluster into plain data, such as an [`Inventory`], and decides by pure functions. Whatever changes a cluster can be
-//! interrupted and repeated.
+//! Each operation reads the cluster's state into plain data, such as an [`Inventory`], and makes its decisions in pure functions. Every
+//! operation that changes a cluster can be interrupted and run again.
 //!
-//! **It does not know** terminals, or the processes and files of nodes.
+//! **Out of scope:** terminal output, and the processes and files of nodes.
 
 pub mod backup;
 pub mod balance;

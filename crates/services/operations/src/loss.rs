@@ -12,7 +12,7 @@ use crate::Observer;
 use crate::error::{Error, Result};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long the replicas may take to repair each other. A follower tries every 5 s.
+/// How long to wait for replicas to repair damaged ranges from each other. A follower retries every 5 s.
 const REPAIR_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A topic's partitions and their damage at one moment.
@@ -46,7 +46,8 @@ impl TopicDamage {
         self.view.partitions.iter().filter(is_named).flat_map(|it| it.replicas.iter().copied())
     }
 
-    /// The unreadable ranges. Fails if a replica outside the ISR may have one of them, unless its broker is down and `destroyed`.
+    /// The topic's unreadable offset ranges. Fails if a replica outside the ISR may still have one of them, unless its broker is down and
+    /// listed in `destroyed`.
     fn lost(&self, destroyed: &[i32]) -> Result<Vec<PartitionRange>> {
         let ranges = self.report.unreadable(&self.view);
         let exists = |id: &i32| self.view.is_up(*id) || !destroyed.contains(id);
@@ -68,15 +69,15 @@ impl TopicDamage {
             || damage.iter().any(|it| it.start <= offsets.start && offsets.end <= it.end)
     }
 
-    /// Whether a lost range can be replaced now. A leader replaces its whole damaged range from the start, so every replica must first
-    /// have repaired the preceding offset.
+    /// Whether the loss of this offset range can be accepted now. A leader discards its whole damaged range from the start, so every
+    /// replica must first have repaired the preceding offset.
     fn is_ready(&self, PartitionRange { partition, offsets }: &PartitionRange) -> bool {
         let mut damage = self.replicas(partition).flat_map(|id| self.report.damage_of(partition, id));
         damage.all(|it| !it.contains(&(offsets.start - 1)))
     }
 }
 
-/// The ranges of a topic that no replica has. `destroyed` are brokers that will never return.
+/// Finds the offset ranges of a topic that are lost on every replica. `destroyed` lists the brokers that will never return.
 pub async fn plan(admin: &Admin, topic: &str, destroyed: &[i32]) -> Result<Vec<PartitionRange>> {
     TopicDamage::of(admin, topic).await?.lost(destroyed)
 }
@@ -86,7 +87,8 @@ pub async fn leaderless(admin: &Admin, topic: &str) -> Result<Vec<TopicPartition
     Ok(TopicDamage::of(admin, topic).await?.leaderless())
 }
 
-/// Replaces the ranges of a topic that no replica has with empty batches, and returns them when no replica is damaged any more.
+/// Accepts data loss: replaces each offset range of the topic that no replica has intact with empty batches. Waits until no replica is
+/// damaged, and returns the replaced ranges.
 /// It skips the partitions that are [`leaderless`] at the start.
 pub async fn accept(
     runtime: &Runtime,
@@ -104,7 +106,7 @@ pub async fn accept(
         damage.report.damaged.retain(|name, _| !skipped.contains(name));
         let Some(partition) = damage.report.damaged.keys().next() else { return Ok(accepted) };
         let lost = match damage.lost(destroyed) {
-            // A leader that has replaced a range may leave the ISR for a moment.
+            // Retry until the deadline, because a leader that has replaced a lost range may briefly leave the ISR.
             Err(_) if !accepted.is_empty() && runtime.now() < deadline => Vec::new(),
             lost => lost?,
         };
@@ -139,8 +141,8 @@ async fn replace(admin: &Admin, range: &PartitionRange) -> Result<()> {
     }
 }
 
-/// Fails if one of the partitions that `gets_replica` selects is known to have a range that a new replica cannot copy. Callers repeat
-/// the check while they wait, so a failed request does not end their operation.
+/// Fails if a partition selected by `gets_replica` has an offset range that no in-sync replica can serve, so that a new replica could not
+/// copy it. Request failures are ignored, because callers repeat this check while they wait.
 pub async fn check_copyable(admin: &Admin, gets_replica: &dyn Fn(&TopicPartition) -> bool) -> Result<()> {
     let Ok((mut view, silent)) = probed_view(admin).await else { return Ok(()) };
     view.partitions.retain(|it| gets_replica(&it.name));

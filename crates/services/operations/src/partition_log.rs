@@ -137,7 +137,8 @@ impl PartitionLog<'_> {
     ) -> Result<()> {
         while !offsets.is_empty() {
             for it in self.fetch(offsets.start, -1, isolation).await?.batches()? {
-                // The header of a compressed batch in an old format has only its last offset.
+                // Check the base offset only for message format v2, because the header of an older compressed batch has only its last
+                // offset.
                 if (it.batch.magic == 2 && it.batch.base_offset.0 >= offsets.end) || visit(&it)?.is_break() {
                     return Ok(());
                 }

@@ -14,7 +14,8 @@ use crate::inventory::{TopicSettings, log_directories};
 
 /// A voter that lacks more committed metadata records than this is still catching up, and does not count for the majority.
 const MAX_VOTER_LAG: i64 = 1_000;
-/// A fetch can wait this long at the quorum's leader, so only a later one shows that its voter still runs.
+/// The longest time that a voter's Fetch can wait at the quorum leader. Only a fetch recorded more than this much later proves that the
+/// voter is still running.
 const FETCH_WAIT_MS: i64 = 500;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -55,7 +56,7 @@ impl fmt::Display for Breakage {
 #[non_exhaustive]
 pub struct Verdict {
     pub breakages: Vec<Breakage>,
-    /// Ranges that the other in-sync replicas have yet to repair from this node.
+    /// The offset ranges that only this node can read, because the other in-sync replicas have not yet repaired their damaged copies.
     pub last_copies: Vec<PartitionRange>,
     /// Missing information, because of which stopping the node may break more than is reported.
     pub unknown: Vec<Unknown>,
@@ -96,7 +97,7 @@ impl Verdict {
         self.breakages.is_empty() && self.last_copies.is_empty() && self.unknown.is_empty()
     }
 
-    /// A sentence for each reason against the stop.
+    /// The reasons why stopping the node is unsafe, as one message each.
     pub fn reasons(&self) -> Vec<String> {
         let unknown = self.unknown.iter().map(|it| format!("The effect of the stop is unknown: {it}."));
         let last_copy = self.last_copies.first().map(|range| {
@@ -106,7 +107,8 @@ impl Verdict {
     }
 }
 
-/// Adds the protected topics that the user may describe only by name, and returns the other names.
+/// Describes by name the protected topics that topic listings omit, and adds their partitions to `view`. Returns the names that could not
+/// be described.
 async fn add_unlisted_topics(admin: &Admin, view: &mut View, names: &[String]) -> Result<Vec<String>> {
     let mut hidden = Vec::new();
     if names.is_empty() {
@@ -126,8 +128,8 @@ async fn add_unlisted_topics(admin: &Admin, view: &mut View, names: &[String]) -
     Ok(hidden)
 }
 
-/// The voters that count as up and send the quorum's leader no new fetch. That finds a frozen controller, which clients cannot
-/// reach, and a node that is cut off from the leader.
+/// The voters that are reported as up but send no Fetch to the quorum leader during the probe. This detects a frozen controller, which
+/// clients cannot probe directly, and a node that is partitioned from the leader.
 async fn silent_voters(runtime: &Runtime, admin: &Admin, view: &View) -> Result<Vec<i32>> {
     let mut silent = view.those(|it| it.is_voter && it.is_up);
     let (mut quorum, _) = admin.describe_quorum().await?;
@@ -145,7 +147,7 @@ async fn silent_voters(runtime: &Runtime, admin: &Admin, view: &View) -> Result<
     }
 }
 
-/// What the stop would break according to the metadata that the user sees.
+/// Lists what would become unavailable or unsafe if `node` stopped, based on the metadata that the user may see.
 pub async fn check(admin: &Admin, node: i32) -> Result<Vec<Breakage>> {
     check_view(admin, &View::of(admin).await?, node).await
 }
@@ -177,7 +179,7 @@ fn breakages(view: &View, settings: &BTreeMap<String, TopicSettings>, node: i32)
     let (mut offline, mut under_min_isr) = (Vec::new(), Vec::new());
     for partition in view.partitions.iter().filter(|it| it.isr.contains(&node)) {
         let remaining = partition.isr.iter().filter(|id| **id != node && view.is_up(**id)).count();
-        // Brokers never demand more in-sync replicas than there are replicas.
+        // The required ISR size is `min.insync.replicas` capped at the replica count, as in the broker.
         let needed = settings.get(&partition.name.topic).map_or(1, TopicSettings::min_in_sync);
         if remaining == 0 {
             offline.push(partition.name.clone());

@@ -1,4 +1,5 @@
-//! The bodies of Kafka Connect's REST API. They also read a Java worker's responses, which lack our additions.
+//! The JSON bodies of Kafka Connect's REST API. These types also parse a Java worker's responses, which lack Headwater's additional
+//! fields.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -22,7 +22,7 @@ impl ServiceReport {
             group: None,
         };
         if status.kind == "sink" {
-            // The used topics include those of earlier configurations.
+            // Prefer the sink's configured `topics` to its active topics, which include those of earlier configurations.
             let listed =
                 setting("topics").map(|list| list.split(',').map(|it| it.trim().to_owned()).collect());
             job.inputs = listed.unwrap_or(topics);
@@ -37,7 +37,8 @@ impl ServiceReport {
             }
             job.outputs = topics;
         }
-        // Dead letters that name their source are reported with their topic, until they are sent back.
+        // Omit skipped records that become dead letters with context headers: those are reported for their dead-letter topic until they
+        // are redriven.
         let has_headers = setting("errors.deadletterqueue.context.headers.enable")
             .is_some_and(|it| it.eq_ignore_ascii_case("true"));
         let skipped =
@@ -76,7 +77,7 @@ fn interruption(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
         }
         JobState::Retrying => Some(problem(ProblemKind::ConnectorRetrying, "is retrying", outage(status)?)),
         JobState::Starting => {
-            // A new task has had no worker yet.
+            // Report an unassigned task only if it has run on a worker before; otherwise it is just new.
             let former_worker = |run: &RunStatus| {
                 run.worker_id.clone().filter(|id| run.state == RunState::Unassigned && !id.is_empty())
             };

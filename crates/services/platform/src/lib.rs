@@ -1,4 +1,4 @@
-//! What the services report about themselves, and the REST bodies that the commands and the console read.
+//! Shared JSON types: the services' status reports, and the REST bodies that the CLI commands and the console read.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -10,7 +10,7 @@
 //! | `connectors.rs` | the jobs and problems that follow from connectors' statuses |
 //! | `typescript.rs` | a test that generates the console's TypeScript types |
 //!
-//! **It does not know** HTTP or Kafka, and does no IO.
+//! This crate does no I/O, and does not depend on HTTP or Kafka.
 
 pub mod connect;
 mod connectors;

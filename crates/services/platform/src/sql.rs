@@ -1,4 +1,5 @@
-//! The JSON of the SQL service's resources that ksqlDB does not have, for the shell and the console.
+//! JSON request and response types of the SQL service's endpoints that are not part of ksqlDB's API. The SQL shell and the console use
+//! them.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

@@ -1,4 +1,4 @@
-//! The rules of reports.
+//! Tests of how the platform status report is derived from the services' state.
 
 use serde_json::{Value, json};
 

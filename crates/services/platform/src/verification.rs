@@ -1,5 +1,5 @@
-//! The progress and result of a connector's verification, as the REST API returns them.
-//! They have keys and column names, and no other values.
+//! The REST API's progress and result types for verifying a connector's tables against their topics. They include row keys and column
+//! names, but no other column values.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ pub struct Report {
     pub destinations: BTreeMap<String, Counts>,
     /// The first few differences of each topic or table.
     pub differences: Vec<Difference>,
-    /// What was not compared or not repaired.
+    /// Notes for the user on data that the verification did not compare or did not repair.
     pub notes: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,

@@ -1,4 +1,5 @@
-//! Services collect their reports as their own principal. A caller gets only what other requests would also reveal.
+//! Filters the services' reports by the caller's permissions. Reports are collected with the services' own principal, so they are reduced
+//! to what the caller could learn through other requests.
 
 use std::collections::BTreeSet;
 
@@ -6,10 +7,10 @@ use crate::{Job, Problem, Report, Severity, Subject, SubjectKind};
 
 const NEEDS_CLUSTER: &str = "The details need DESCRIBE on the cluster.";
 
-/// What a caller may describe.
+/// The resources on which a caller has DESCRIBE permission: the cluster, topics and groups.
 #[derive(Debug, Default)]
 pub struct Visibility {
-    /// DESCRIBE on the cluster reveals connectors' statuses, and the names of all topics, groups and queries.
+    /// Whether the caller has DESCRIBE on the cluster, which reveals connector statuses and the names of all topics, groups and queries.
     pub cluster: bool,
     /// The topics of [`Report::named_topics`] that the caller may describe.
     pub topics: BTreeSet<String>,
@@ -55,7 +56,8 @@ impl Report {
                 "The details need DESCRIBE on its topics.".clone_into(&mut problem.detail);
                 problem.record = None;
             }
-            // Every user can read the number of problems of each kind in the metrics.
+            // Show a hidden problem's kind without its details. That reveals nothing new, because every user can read the counts per kind
+            // in the metrics.
             let subject = SubjectKind::Service.named(&service.name);
             service.problems.extend(
                 hidden_kind.map(|kind| Problem::new(kind, &subject, "reports a failure", NEEDS_CLUSTER)),

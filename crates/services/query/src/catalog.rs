@@ -17,7 +17,8 @@ use tokio::sync::watch;
 use crate::failure::{Failure, Result};
 use crate::ownership::Owners;
 
-/// Shorter than the host's limit for a request, so that the response names the cause.
+/// The timeout for one catalog topic operation. It is shorter than the host's request timeout, so that the error response can name the
+/// cause.
 const STEP_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a statement waits for the end of the topic before it uses the catalog that it has.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(3);
@@ -28,21 +29,23 @@ const REFRESH_TIMEOUT: Duration = Duration::from_secs(3);
 pub(crate) struct Entry {
     /// The command's sequence number: the number of commands before it.
     pub sequence: u64,
-    /// Tells its writer whether this command or another one got the sequence number.
+    /// A unique value by which the writer of this catalog command learns whether it, or a concurrent command with the same sequence
+    /// number, was applied.
     pub nonce: u64,
     pub user: String,
-    /// The topics that the name of a stream or table was authorized to hide. Absent if it may hide any.
+    /// The topics that the stream's or table's name is authorized to shadow. Absent if it may shadow any topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_hide: Option<Vec<String>>,
     /// The command's id in `/status`, such as `stream/NAME/create`.
     pub command_id: String,
     pub message: String,
     pub statement: String,
-    /// A [`Command`], which has a version of its own.
+    /// The catalog entry's [`Command`] as unparsed JSON, because the command format is versioned separately.
     pub command: Box<RawValue>,
 }
 
-/// Who created a persistent query, and with which command. A replacement keeps the sequence number, and so the query's state.
+/// The user and the catalog sequence number of the command that created a persistent query. Replacing the query keeps that number, and
+/// therefore its application id and state.
 #[derive(Clone, Debug)]
 pub(crate) struct Origin {
     pub user: String,
@@ -51,24 +54,26 @@ pub(crate) struct Origin {
     pub restarts: u64,
 }
 
-/// The result of all commands so far.
+/// The SQL service's state after replaying the catalog topic: the catalog, with the owners and origins of its entries.
 #[derive(Clone, Default)]
 pub(crate) struct State {
     pub catalog: Catalog,
-    /// The nonce of each command that took effect.
+    /// The nonce of each applied catalog command, by sequence number. A writer compares it with its own to learn whether its command took
+    /// effect.
     nonces: Vec<u64>,
-    /// The origin of each persistent query, by query id.
+    /// The creating user, command sequence number and restart count of each persistent query, by query id.
     pub origins: BTreeMap<String, Origin>,
     pub owners: Owners,
-    /// The last message of each command id.
+    /// The latest status message of each command, by command id.
     pub messages: BTreeMap<String, String>,
-    /// The [`State::application`] of each query that has been terminated.
+    /// The streams application names ([`State::application`]) of the terminated queries.
     pub terminated: Vec<String>,
-    /// Why the next command cannot be applied. No later one is applied either, and the queries before it keep running.
+    /// Why the next command in the catalog topic cannot be applied. All later commands are blocked too; queries from earlier commands
+    /// keep running.
     pub blocked: Option<String>,
 }
 
-/// The part of a query's application id after the service's prefix. It is never reused.
+/// The suffix of a persistent query's Streams application id. It includes the catalog sequence number, so it is never reused.
 pub(crate) fn application(sequence: u64, query_id: &str) -> String {
     let legal = query_id.chars().map(|it| if it.is_ascii_alphanumeric() { it } else { '_' });
     format!("{sequence}-{}", legal.take(100).collect::<String>())
@@ -79,7 +84,7 @@ impl State {
         self.nonces.len() as u64
     }
 
-    /// The [`application`] of a query of the catalog.
+    /// The [`application`] id suffix of the persistent query with this id.
     pub(crate) fn application(&self, query_id: &str) -> String {
         application(self.origins.get(query_id).map_or(self.sequence(), |origin| origin.sequence), query_id)
     }
@@ -162,12 +167,13 @@ impl CatalogLog {
     }
 
     pub(crate) async fn refreshed(&self) -> Arc<State> {
-        // Tables can be read while the brokers are down.
+        // Use the cached catalog if the refresh fails, so that tables can be read while the brokers are down.
         let _ = tokio::time::timeout(REFRESH_TIMEOUT, self.log.read_to_end()).await;
         self.current()
     }
 
-    /// The complete catalog, on which a command can be planned.
+    /// Reads the catalog topic to its end and returns the up-to-date catalog for planning a command. Fails if a stored command cannot be
+    /// applied.
     pub(crate) async fn complete(&self) -> Result<Arc<State>> {
         self.log.read_to_end().await?;
         let state = self.current();
@@ -186,7 +192,7 @@ impl CatalogLog {
 mod tests {
     use super::*;
 
-    /// Records that version 1 of the plans wrote: two sources, a join, an aggregation, and a query that was terminated.
+    /// Catalog topic records in query plan format 1, for compatibility tests: two sources, a join, an aggregation and a terminated query.
     const VERSION_1: &str = include_str!("../testdata/catalog-v1.jsonl");
 
     fn replay<'a>(lines: impl Iterator<Item = &'a str>) -> State {

@@ -47,7 +47,7 @@ pub(crate) async fn run(
     Ok(())
 }
 
-/// Deletes an application's group. False while an instance still runs, on this server or another.
+/// Deletes the group of a persistent query's streams application. Returns false while the query still runs on any server.
 pub(crate) async fn delete_group(server: &Server, application: &str) -> Result<bool> {
     if server.persistent.get(application).is_some() {
         return Ok(false);
@@ -62,7 +62,7 @@ pub(crate) async fn delete_group(server: &Server, application: &str) -> Result<b
     }
 }
 
-/// Returns the applications that still run.
+/// Deletes the groups, internal topics and local state of terminated queries. Returns those that are skipped because they still run.
 async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> {
     let admin = server.context.clients().admin()?;
     let groups: BTreeSet<String> = admin.list_groups().await?.into_iter().map(|group| group.id).collect();
@@ -97,7 +97,7 @@ async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> 
     Ok(remaining)
 }
 
-/// The application's directory is deleted last, because it shows that the shared database may still have its stores.
+/// Deletes a query's state stores. Its directory is deleted last, because it indicates that the shared database may still contain them.
 async fn delete_state(server: &Server, application_id: &str, directory: &Path) -> Result<()> {
     if !tokio::fs::try_exists(directory).await.unwrap_or(true) {
         return Ok(());

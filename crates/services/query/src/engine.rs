@@ -1,4 +1,4 @@
-//! What the planner and the queries of `headwater-sql` call back. These calls block.
+//! The blocking callbacks that the service provides to the planner and the queries of `headwater-sql`.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
@@ -25,7 +25,8 @@ pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(())
 }
 
-/// The registry's URL, and the credentials for it: the configured ones, or else `authorization` if it is this host's own registry.
+/// Returns the Schema Registry URL and the `Authorization` header for it. Configured credentials take precedence; the caller's
+/// `authorization` is used only for the registry in this process.
 pub(crate) fn registry_access(
     server: &Server,
     authorization: Option<HeaderValue>,
@@ -48,9 +49,9 @@ pub(crate) struct QueryHost {
     authorization: Option<HeaderValue>,
     registry: OnceLock<Result<RegistryClient, String>>,
     schemas: Schemas,
-    /// Set when lookups of schemas must no longer block.
+    /// The runtime that fetches schemas in the background. Until it is set, schema lookups block.
     background: OnceLock<Handle>,
-    /// The sources of a push or persistent query.
+    /// The source topics that a push or persistent query reads continuously.
     pub followed_topics: OnceLock<Vec<String>>,
     pub error_count: AtomicU64,
     pub first_error: OnceLock<String>,
@@ -97,7 +98,7 @@ impl QueryHost {
             .any(|topic| self.server.processing_log.reaches(topic))
     }
 
-    /// The warnings since the last call.
+    /// Returns and clears the query's warnings, including a summary of any record errors.
     pub(crate) fn take_warnings(&self) -> Vec<String> {
         let mut warnings = std::mem::take(&mut lock(&self.diagnostics).warnings);
         if let (count @ 1.., Some(first)) =
@@ -112,7 +113,8 @@ impl QueryHost {
         warnings
     }
 
-    /// Persistent queries share threads, so a query whose registry is slow has to try its record again later.
+    /// Moves schema lookups to the background. Persistent queries share threads, so a query must retry its record later instead of
+    /// blocking on a slow registry.
     pub(crate) fn look_up_schemas_in_background(&self) {
         self.background.get_or_init(Handle::current);
     }
@@ -148,7 +150,8 @@ fn found<T>(outcome: headwater_serdes::Result<T>) -> Result<Option<T>, String> {
 }
 
 impl Host for QueryHost {
-    /// Without a registry, bytes that only look like an id must not stall a query.
+    /// Looks up a record's writer schema. Returns `None` if no registry is configured, so that bytes that only resemble a schema id do
+    /// not stall a query.
     fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
         let Ok(registry) = self.registry() else { return Ok(None) };
         self.schemas.get(registry, subject, id, self.background.get()).map_err(|failure| failure.message)

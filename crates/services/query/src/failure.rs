@@ -11,7 +11,7 @@ use crate::ksql::ErrorBody;
 pub(crate) type Result<T> = std::result::Result<T, Failure>;
 
 pub(crate) const BAD_STATEMENT: u32 = 40_001;
-/// A query was sent to `/ksql`.
+/// The ksqlDB error code for a query that was sent to the statement endpoint `/ksql` instead of a query endpoint.
 pub(crate) const QUERY_ENDPOINT: u32 = 40_002;
 pub(crate) const TOO_MANY_PUSH_QUERIES: u32 = 40_003;
 pub(crate) const ASSERTION_FAILED: u32 = 41_700;
@@ -19,7 +19,7 @@ pub(crate) const TOO_MANY_REQUESTS: u32 = 42_900;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Failure {
-    /// The HTTP status times 100, plus a detail.
+    /// The ksqlDB error code: the HTTP status times 100, plus a subcode.
     pub code: u32,
     pub message: String,
     /// The underlying SQL error, if any, which has the position in the statement.
@@ -67,7 +67,7 @@ impl Failure {
         ErrorBody::Generic { error_code: self.code, message: &self.message }
     }
 
-    /// The response for a statement, with the results of those before it.
+    /// Builds the error response for a failed statement. `entities` are the results of the request's earlier statements.
     pub(crate) fn in_statement(&self, text: &str, entities: Vec<Value>) -> Response {
         let body = ErrorBody::Statement {
             entities,

@@ -13,11 +13,12 @@
 //! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `unusable.rs` | the policy for records that a query cannot use |
 //!
-//! **Invariants.** A command takes effect only on the exact catalog on which it was planned and authorized. A transient query reads
-//! with its caller's credentials, and no faster than its response is read. Only persistent queries use the services' principal for
-//! users' topics. No topic exists before the first command, and beside other services no connection or thread before the first request.
+//! **Invariants.** A SQL command takes effect only on the catalog version against which it was planned and authorized. A transient query
+//! reads with its caller's credentials, and no faster than the client reads the response. Only persistent queries access users' topics as
+//! the services' principal. No topic is created before the first command. When hosted with other services, the SQL service starts no
+//! connection or thread before its first request.
 //!
-//! **It does not know** the language (`headwater-sql`), or the broker other than through the client.
+//! The SQL language is implemented in `headwater-sql`. Brokers are accessed only through the Kafka client.
 
 mod catalog;
 mod cleanup;
@@ -58,7 +59,8 @@ pub static SQL: Service = Service {
     settings: settings::ROWS,
     media_types: &["application/json", V1_JSON, "application/vnd.ksql+json", DELIMITED],
     error_response: failure::host_error_response,
-    // ksqlDB's clients, and the Streams group, name a server by host and port.
+    // Also serve these paths without the service prefix, because ksqlDB clients and the streams group address a server only by host and
+    // port.
     root_paths: &[
         "/ksql",
         "/query",

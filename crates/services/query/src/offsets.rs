@@ -9,7 +9,7 @@ use crate::catalog::State;
 use crate::failure::{BAD_STATEMENT, Failure, Result};
 use crate::server::Call;
 
-/// A part of a partition; `end` is exclusive.
+/// An offset range of a partition; `end` is exclusive.
 #[derive(Clone, Debug)]
 pub(crate) struct Range {
     pub partition: TopicPartition,
@@ -71,11 +71,12 @@ pub(crate) async fn local_parts(admin: &SharedAdmin, ranges: &[Range]) -> Option
     })
 }
 
-/// The committed records of a stream or table. Those that a table's topic had before its query are not part of it.
+/// The offset ranges of a stream's or table's committed records. For a table, excludes records that were in its topic before the query
+/// that writes it started.
 pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Result<Vec<Range>> {
     let admin = call.caller.clients().admin()?;
     let mut ranges = match ranges(&admin, &source.topic).await {
-        // The processing log's topic does not exist until its first entry is written.
+        // Treat a missing processing log topic as empty, because it is created only with its first entry.
         Err(failure) if failure.code == BAD_STATEMENT && source.topic == call.server.processing_log.topic => {
             Vec::new()
         }
@@ -96,7 +97,8 @@ pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Re
     Ok(ranges)
 }
 
-/// The parts of the ranges that can be within the bounds. A latest time does not end a range: producers set timestamps in any order.
+/// Narrows the offset ranges to those that can match a query's `bounds`. An upper time bound does not shorten a range, because record
+/// timestamps can be in any order.
 pub(crate) async fn narrowed(
     admin: &SharedAdmin,
     mut ranges: Vec<Range>,

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_sql::{Change, Command};
 
-/// What authorization needs to know of a stream or table.
+/// The authorization data of a stream or table: its owner, the topics that its name may shadow, and the topics that it reads.
 #[derive(Clone, Default)]
 pub(crate) struct Ownership {
     /// The user who created the stream or table. A replacement keeps the owner.
     pub user: String,
-    /// The topics that its name was authorized to hide; `None` for any topic.
+    /// The topics that the stream's or table's name is authorized to shadow; `None` for any topic.
     pub may_hide: Option<Vec<String>>,
-    /// The topics that its statement reads. They stay after the query is terminated, as the statement does.
+    /// The topics that the owner's SQL statement reads. Like the statement, they are kept after its query is terminated.
     pub read_topics: BTreeSet<String>,
 }
 
@@ -22,7 +22,7 @@ pub(crate) struct Owners {
 }
 
 impl Owners {
-    /// Notes a command that has taken effect.
+    /// Updates the owners of streams, tables and types for an applied catalog command.
     pub(crate) fn apply(&mut self, command: &Command, user: String, may_hide: Option<Vec<String>>) {
         match &command.change {
             Change::Create { source, query, .. } => {

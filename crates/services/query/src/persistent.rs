@@ -29,11 +29,12 @@ struct Supervised {
     query: PersistentQuery,
     stop: CancellationToken,
     task: JoinHandle<()>,
-    /// [`Origin::restarts`](crate::catalog::Origin::restarts) at the last change of the catalog.
+    /// The query's restart count ([`Origin::restarts`](crate::catalog::Origin::restarts)) as last seen in the catalog. A different count
+    /// means that the query was resumed.
     restarts: u64,
 }
 
-/// Starts and stops instances as the catalog changes.
+/// Starts and stops this server's instances of persistent queries to match the catalog.
 pub(crate) async fn reconcile(
     server: Arc<Server>,
     mut states: watch::Receiver<Arc<State>>,
@@ -56,7 +57,7 @@ pub(crate) async fn reconcile(
         let outdated: Vec<_> = supervised.extract_if(.., is_outdated).collect();
         outdated.iter().for_each(|(_, it)| it.stop.cancel());
         for (application, it) in outdated {
-            // A panic has been logged, and the instance was dropped with its task.
+            // Ignore a panic of the query's task: it was already logged, and the Streams instance was dropped with the task.
             let _ = it.task.await;
             server.persistent.remove(&application);
         }

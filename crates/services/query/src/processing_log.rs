@@ -1,6 +1,6 @@
 //! The processing log: a topic with a JSON record for each record that a query could not process, in ksqlDB's layout.
 //!
-//! Queries never wait for it. Entries above its queue's capacity are only counted.
+//! Queries never block on the processing log. When its queue is full, new entries are dropped and counted.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,7 +24,7 @@ const MAX_MESSAGE_CHARS: usize = 1_000;
 pub(crate) struct ProcessingLog {
     context: Context,
     pub topic: String,
-    /// The topics to which persistent queries pass its entries, directly or through other queries.
+    /// The topics that persistent queries derive from the processing log, directly or through other queries.
     derived_topics: Mutex<BTreeSet<String>>,
     queue: OnceLock<mpsc::Sender<String>>,
     errors: AtomicU64,
@@ -59,7 +59,7 @@ impl ProcessingLog {
         *lock(&self.derived_topics) = derived;
     }
 
-    /// Whether an entry can cause a record in the topic.
+    /// Whether `topic` is the processing log topic or is derived from it, so that a log entry can cause a record there.
     pub(crate) fn reaches(&self, topic: &str) -> bool {
         topic == self.topic || lock(&self.derived_topics).contains(topic)
     }
@@ -68,7 +68,7 @@ impl ProcessingLog {
         self.errors.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// The first entry creates the topic.
+    /// Queues an error for the processing log. The first entry creates the log's topic.
     pub(crate) fn write(&self, query_id: &str, error: &ProcessingError) {
         self.count_error();
         let queue = self.queue.get_or_init(|| {

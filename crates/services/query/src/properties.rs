@@ -9,7 +9,7 @@ use headwater_host::definition::Definition;
 use crate::failure::{Failure, Result};
 use crate::settings::ROWS;
 
-/// Values by the full names that ksqlDB has, such as `ksql.streams.auto.offset.reset`.
+/// Query properties, keyed by their full ksqlDB names, such as `ksql.streams.auto.offset.reset`.
 pub(crate) type Properties = BTreeMap<String, String>;
 
 pub(crate) const STREAMS: &str = "ksql.streams.";
@@ -56,7 +56,8 @@ fn settable() -> impl Iterator<Item = &'static Definition> {
     ROWS.iter().filter(move |row| is_settable(row.name))
 }
 
-/// The setting of a property; `None` for one without effect.
+/// Looks up the definition of a SQL session property. Returns `None` for a property that is accepted but ignored, and an error for one
+/// that cannot be set.
 fn find(name: &str) -> Result<Option<&'static Definition>> {
     let lower = name.trim().to_lowercase().replace("cache.max.bytes.buffering", "statestore.cache.max.bytes");
     let full = lower.strip_prefix("ksql.").map_or_else(|| format!("streams.{lower}"), str::to_owned);
@@ -103,8 +104,8 @@ pub(crate) fn all(
     })
 }
 
-/// The properties stored with a new persistent query. The server's settings for running queries are left out, so that a change applies
-/// to all.
+/// The properties to store with a new persistent query. Server-level Streams settings and the error policy are omitted unless the session
+/// overrides them, so that changing them on the server affects existing queries.
 pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
     let mut properties = effective(settings, session);
     let follows_server = |name: &str| name.starts_with(STREAMS) || name == ERROR_POLICY;

@@ -46,7 +46,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     for (application, query) in &queries {
         report.problems.extend(skipped_records(server, application, query).await?);
     }
-    // Every server is a member of each running query's group.
+    // Discover the SQL servers from the group of one running query, because every server is a member of it.
     let groups = Vec::from_iter(
         report.jobs.iter().find(|job| job.state == JobState::Running).and_then(|job| job.group.clone()),
     );
@@ -62,7 +62,8 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     Ok(())
 }
 
-/// A query is named after the stream or table that it defines. Several can insert into one stream, so those keep their ids.
+/// The name under which a persistent query is reported: that of the stream or table that it creates. An INSERT INTO query uses its query
+/// id, because several can write to one stream.
 fn subject(query: &PersistentQuery) -> Subject {
     let defines_sink = query.id.starts_with("CSAS_") || query.id.starts_with("CTAS_");
     SubjectKind::Query
@@ -95,7 +96,8 @@ fn add_query(server: &Server, application: &str, query: &PersistentQuery, report
     });
 }
 
-/// The reasons can quote records, so they stay in the processing log, which has its own ACLs.
+/// Reports a query that has recently skipped records. The reasons can quote record data, so they appear only in the processing log, which
+/// has its own ACLs.
 async fn skipped_records(
     server: &Server,
     application: &str,

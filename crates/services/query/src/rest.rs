@@ -1,4 +1,4 @@
-//! The resources. Those of ksqlDB have its JSON; `headwater_platform::sql` describes the others.
+//! The SQL service's REST endpoints. The ksqlDB-compatible ones use ksqlDB's JSON formats; `headwater_platform::sql` defines the others.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, present};
 use crate::transient::{Layout, Output, pull};
 
-/// Clients choose their features by the version of ksqlDB.
+/// The ksqlDB version that the REST API reports. Clients enable features based on it.
 const VERSION: &str = concat!("8.0.0+headwater.", env!("CARGO_PKG_VERSION"));
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -223,7 +223,7 @@ async fn inserts_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<R
     })
 }
 
-/// A command is stored only if it succeeds, and its request returns after that.
+/// Lists all commands as SUCCESS, because only successful commands are stored, before their requests return.
 async fn statuses(call: Call) -> Result<Json<CommandStatuses>> {
     let command_statuses = call.state().await?.messages.keys().map(|id| (id.clone(), SUCCESS)).collect();
     Ok(Json(CommandStatuses { command_statuses }))

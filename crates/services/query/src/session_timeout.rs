@@ -1,6 +1,7 @@
-//! The session timeout of a persistent query's group, after which the partitions of a lost server move.
+//! Sets the session timeout of a persistent query's group, after which a failed server's partitions are reassigned.
 //!
-//! In a streams group it is a setting of the group. Kafka's default, and its default minimum, is 45 seconds.
+//! For a streams group, the session timeout is a group configuration on the brokers, not a client setting. Kafka's default and default
+//! minimum are both 45 seconds.
 
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
 use headwater_client::{Admin, Result};
@@ -12,7 +13,8 @@ const SETTINGS: [(&str, &str); 2] =
 /// The source of a value that is set for one group, in a DescribeConfigs response.
 const DYNAMIC_GROUP_CONFIG: i8 = 8;
 
-/// Shortens the timeout, unless the group has a value of its own. If the brokers refuse, the query runs with their default.
+/// Shortens the session timeout of a query's group, unless the group already overrides it. If the brokers reject the change, their
+/// default applies.
 pub(crate) async fn shorten(server: &Server, application: &str) {
     if let Err(error) = change(server, application, AlterOperation::Set).await {
         tracing::info!(query = application, %error, "a query's group keeps the brokers' session timeout");

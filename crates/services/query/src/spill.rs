@@ -14,7 +14,7 @@ pub(crate) struct TemporaryFile {
 }
 
 impl TemporaryFile {
-    /// The file is unlinked at once, so its space is also freed if the process is killed.
+    /// Creates a spill file and unlinks it immediately, so that its space is freed even if the process is killed.
     pub(crate) fn create(path: &Path, max_bytes: usize) -> io::Result<TemporaryFile> {
         let file = File::options().read(true).write(true).create_new(true).mode(0o600).open(path)?;
         std::fs::remove_file(path)?;

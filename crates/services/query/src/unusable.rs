@@ -38,7 +38,7 @@ pub(crate) fn dead_letter_topic(properties: &Properties) -> Option<&str> {
     properties.get(DEAD_LETTER_TOPIC).map(String::as_str).filter(|topic| !topic.is_empty())
 }
 
-/// The rules and the warnings of one statement.
+/// One SQL statement's policy for unusable records, and the warnings collected while it runs.
 #[derive(Default)]
 pub(crate) struct Diagnostics {
     pub policy: Policy,

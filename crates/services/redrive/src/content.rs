@@ -12,7 +12,7 @@ use crate::report::{EditExample, NotSent, SkipReason, shortened};
 struct Decoded {
     json: String,
     codec: RecordCodec,
-    /// The bytes that name the schema; empty if a header does.
+    /// The wire-format prefix that identifies the schema; empty if a record header identifies it.
     prefix: Vec<u8>,
 }
 
@@ -44,7 +44,8 @@ async fn decode(
     Ok(codec.to_json(payload, &mut json).is_ok().then_some(Decoded { json, codec, prefix }))
 }
 
-/// Fails unless all filters match. They see the key and value of `record`, and the headers and metadata of the dead letter.
+/// Returns `NotSent` unless a dead letter matches all redrive filters. The filters see the key and value of `record`, and the headers and
+/// metadata of the dead letter.
 pub(crate) async fn filter(
     options: &Options,
     letter: &Letter<'_>,
@@ -80,7 +81,7 @@ pub(crate) async fn filter(
     })
 }
 
-/// Applies the edits. Returns the value before and after them if it has changed.
+/// Applies the redrive's edits to a record's key, value and headers. If the value has changed, returns its old and new form.
 pub(crate) async fn edit(
     options: &Options,
     letter: &Letter<'_>,

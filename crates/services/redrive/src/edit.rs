@@ -1,4 +1,5 @@
-//! Changes to a record on its way back. JSON keeps the order of its members and the digits of its numbers.
+//! Edits that are applied to a dead letter's record before it is resent. JSON keeps the order of its members and the digits of its
+//! numbers.
 
 use std::fmt;
 
@@ -79,15 +80,16 @@ impl Edit {
         }
     }
 
-    /// Whether nothing of the old key or value remains.
+    /// Whether the edit replaces the record's whole key or value, rather than individual fields.
     pub(crate) fn replaces_all(&self) -> bool {
         matches!(self.0, Change::Whole(..))
     }
 
-    /// The new key or value. A null has no fields and no text, and stays null.
+    /// Applies the edit to a record's key or value. Field edits and text replacements leave a null unchanged.
     pub(crate) fn apply(&self, bytes: Option<Vec<u8>>) -> Result<Option<Vec<u8>>, String> {
         let text = |bytes| {
-            // A schema id starts with a zero or a one, and a binary record after it can be valid UTF-8 by chance.
+            // Treat data with a 0 or 1 byte as binary: a schema id prefix starts with one, and the record after it can be valid UTF-8 by
+            // chance.
             let text = String::from_utf8(bytes).ok().filter(|text| !text.contains(['\0', '\u{1}']));
             text.ok_or("it is neither text nor a record of a known schema")
         };
@@ -141,7 +143,7 @@ impl<'de> Visitor<'de> for Members<'de> {
 /// Sets or removes the field at `path`, which is not empty. Missing objects on the way to a new field are created.
 fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, String> {
     let members = serde_json::from_str::<Members<'_>>(json).map(|members| members.0);
-    // A member's name can have dots, like that of a union's branch.
+    // Try joining path segments to match an existing JSON member, because names such as that of a union branch can contain dots.
     let exists = |parts: &usize| {
         let name = path[..*parts].join(".");
         members.iter().flatten().any(|(existing, _)| *existing == name)

@@ -1,10 +1,11 @@
-//! The offsets of a dead-letter topic that were sent, in the compacted topic [`LEDGER_TOPIC`].
+//! The redrive ledger: the offsets of a dead-letter topic that were already resent, stored in the compacted topic [`LEDGER_TOPIC`].
 //!
-//! A key is `TOPIC_ID/PARTITION/OFFSET` and stands for the 4,096 offsets from there, so a transaction rewrites little and no value
-//! outgrows a record. A value is `{"version":1,"topic":"orders-dlt","ranges":[[0,500],[502,510]]}`; the ends are exclusive.
+//! A ledger record's key is `TOPIC_ID/PARTITION/OFFSET` and covers the 4,096 dead-letter offsets starting at OFFSET, which keeps each
+//! update small and within the record size limit. Its value lists the redriven ranges, with exclusive ends:
+//! `{"version":1,"topic":"orders-dlt","ranges":[[0,500],[502,510]]}`.
 //!
-//! A topic that is recreated or restored has a new id, and so an empty ledger. Entries with its name and another id show until when
-//! letters may have been sent under other offsets.
+//! A recreated or restored dead-letter topic has a new id, so none of its offsets are recorded as redriven. Entries with the same topic
+//! name and an older id show the time up to which its dead letters may already have been redriven.
 
 pub(crate) mod copy;
 
@@ -18,12 +19,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::about;
 
-/// The topic that records which dead letters were sent.
+/// The topic that records which dead letters have already been redriven.
 pub const LEDGER_TOPIC: &str = "_headwater_redrives";
 const VERSION: u32 = 1;
 const BLOCK_OFFSETS: i64 = 4_096;
 
-/// A partition, and the first offset of a block.
+/// Identifies one bitmap of redriven offsets in the ledger, by its dead-letter partition and the first offset that it covers.
 type BlockId = (i32, i64);
 
 /// A bitmap of the resent dead letters in a fixed range of offsets.
@@ -65,7 +66,7 @@ struct Value {
     ranges: Vec<[i64; 2]>,
 }
 
-/// The bitmaps of resent offsets that one transaction replaces.
+/// The updated bitmaps of redriven dead-letter offsets, which one transaction writes to the ledger topic.
 pub(crate) struct Update(BTreeMap<BlockId, Block>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,7 +76,7 @@ pub(crate) struct Ledger {
     blocks: BTreeMap<BlockId, Block>,
     /// The key of an entry that this version cannot read.
     unreadable: Option<String>,
-    /// When letters of an earlier topic with this name were last sent.
+    /// The time of the last redrive from an earlier dead-letter topic that had the same name.
     predecessor_sent_ms: Option<i64>,
 }
 
@@ -90,7 +91,8 @@ impl Ledger {
         }
     }
 
-    /// Reads the ledger of a dead-letter topic. Only a run that `writes` creates [`LEDGER_TOPIC`].
+    /// Loads the offsets of a dead-letter topic that were already redriven. [`LEDGER_TOPIC`], which stores them, is created only if
+    /// `writes` is true.
     pub async fn load(clients: &BaseConfig, topic: &str, id: Uuid, writes: bool) -> Result<Self> {
         let shared = Arc::new(Mutex::new(Self::new(topic, id)));
         let state = Arc::clone(&shared);
@@ -125,7 +127,8 @@ impl Ledger {
         }
     }
 
-    /// Whether a letter is old enough to have been sent from an earlier topic with this name. A restore keeps timestamps.
+    /// Whether a dead letter is old enough that it may already have been redriven from an earlier dead-letter topic with the same name.
+    /// Timestamps are compared because a restore preserves them.
     pub fn may_have_sent(&self, letter: &ConsumerRecord) -> bool {
         self.predecessor_sent_ms.is_some_and(|sent_ms| letter.timestamp <= sent_ms)
     }
@@ -159,7 +162,7 @@ impl Ledger {
         self.blocks.get(&block_of(partition, offset)).is_some_and(|block| block.contains(offset))
     }
 
-    /// How many of these offsets were sent.
+    /// The number of dead letters in this offset range of the partition that were already redriven.
     pub fn count(&self, partition: i32, offsets: &Range<i64>) -> u64 {
         let blocks =
             self.blocks.range(block_of(partition, offsets.start)..).take_while(|(id, _)| id.0 == partition);
@@ -177,7 +180,7 @@ impl Ledger {
         Update(blocks)
     }
 
-    /// The ledger topic's records for an update.
+    /// Encodes an update of the redriven dead-letter offsets as records for the ledger topic, which tracks them.
     pub fn records(&self, update: &Update) -> Vec<Record> {
         let record = |(id, block): (&BlockId, &Block)| {
             let mut ranges: Vec<[i64; 2]> = Vec::new();
@@ -198,7 +201,7 @@ impl Ledger {
         self.blocks.extend(update.0);
     }
 
-    /// Tombstones for the blocks whose letters retention has deleted.
+    /// Tombstones for the redrive ledger entries whose dead letters are all below the partition's log start offset.
     pub fn expired(&self, partition: i32, log_start_offset: i64) -> impl Iterator<Item = Record> {
         self.blocks
             .range((partition, 0)..block_of(partition, log_start_offset))

@@ -1,4 +1,4 @@
-//! What the headers of a dead letter say, in each dialect.
+//! Parses the headers of a dead letter, in the formats of Spring Kafka, Connect, Streams and share groups.
 
 use headwater_client::Uuid;
 use headwater_client::shared::ConsumerRecord;
@@ -6,16 +6,18 @@ use headwater_client::typed::Headers;
 
 use crate::report::shortened;
 
-/// How often a record was redriven, as decimal text. Every dialect except that of share groups copies it into the next letter.
+/// The header that counts a record's redrives, as decimal text. If the record fails again, every dead-letter format except that of share
+/// groups preserves the header.
 const REDRIVE_COUNT: &str = "headwater-redrive-count";
-/// The letter that a record was redriven from, as `TOPIC/PARTITION/OFFSET`.
+/// The header of a redriven record that identifies its dead letter, as `TOPIC/PARTITION/OFFSET`.
 const REDRIVE_FROM: &str = "headwater-redrive-from";
-/// Spring Kafka appends these at each retry topic. Without them a record gets all its attempts again.
+/// The prefix of the headers that Spring Kafka adds at each retry topic. Removing them resets a redriven record's attempts.
 const RETRY_PREFIX: &str = "retry_topic-";
 const MAX_TOPIC_NAME_BYTES: usize = 249;
 /// How far a producer's clock may be ahead of the broker's.
 const CLOCK_SKEW_MS: i64 = 60_000;
-/// Types that the Rust listener reports for any error with only a message.
+/// Generic error types, which the Rust listener reports for any error that has only a message. For these, the message identifies the
+/// cause.
 const UNSPECIFIC_TYPES: [&str; 2] = ["headwater_listener::failure::Failure", "panic"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,12 +31,12 @@ enum Writer {
 #[derive(Debug)]
 struct Dialect {
     writer: Writer,
-    /// Precedes `topic`, `partition` and `offset` in the names of headers.
+    /// The name prefix of the dead-letter headers that hold the original `topic`, `partition` and `offset`.
     origin: &'static str,
     /// The headers with the error's type, the most specific first.
     causes: &'static [&'static str],
     messages: &'static [&'static str],
-    /// The prefixes of all headers that the writer adds.
+    /// The name prefixes of all headers that this framework adds to a dead letter.
     added: &'static [&'static str],
 }
 
@@ -90,8 +92,8 @@ const DIALECTS: &[Dialect] = &[
     },
 ];
 
-/// Whether the record at a letter's offset is the one that failed. A restore, a truncation or a new topic with the same name can
-/// put another one there.
+/// Whether the record now at a dead letter's source offset is the one that failed. After a restore, a truncation or a topic's recreation,
+/// that offset can hold a different record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Identity {
     Same,
@@ -102,12 +104,13 @@ pub(crate) enum Identity {
     Unverified,
 }
 
-/// A record of a dead-letter topic. What its headers lack or garble is `None` or empty.
+/// A dead-letter record with the failure details parsed from its headers. A field is `None` or empty if its header is missing or
+/// malformed.
 #[derive(Debug)]
 pub(crate) struct Letter<'a> {
     pub record: &'a ConsumerRecord,
     dialect: Option<&'static Dialect>,
-    /// Where the record failed.
+    /// The topic from which the failed record was consumed, according to the dead letter's headers.
     pub topic: Option<&'a str>,
     pub partition: Option<i32>,
     pub offset: Option<i64>,
@@ -138,7 +141,8 @@ fn is_topic_name(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
-/// The topic in which a record failed, if it has the headers of a dead letter. Its schema ids are those of that topic's context.
+/// Reads the original topic from a dead letter's headers; `None` if it has no such header. Schema ids in the dead letter belong to that
+/// topic's registry context.
 pub fn source_topic<'a>(headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)>) -> Option<&'a str> {
     let names_topic = |name: &[u8]| {
         name.strip_suffix(b"topic")
@@ -150,7 +154,7 @@ pub fn source_topic<'a>(headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]
 }
 
 impl<'a> Letter<'a> {
-    /// A record that has failed in several systems has the headers of each. The last ones count.
+    /// Parses a dead letter's headers. If the record has failed in several systems, the last system's headers are used.
     pub fn parse(record: &'a ConsumerRecord) -> Self {
         let dialect = record.headers.iter().rev().find_map(|(name, _)| {
             DIALECTS.iter().find(|dialect| name.strip_prefix(dialect.origin) == Some("topic"))
@@ -159,7 +163,7 @@ impl<'a> Letter<'a> {
             String::from_utf8_lossy(names.iter().find_map(|name| record.header(name)).unwrap_or_default())
         };
         let (cause, message) = dialect.map(|it| (text(it.causes), text(it.messages))).unwrap_or_default();
-        // Spring puts the signature of the listener's method before the message of the cause.
+        // Strip the listener method's signature, which Spring Kafka puts before the error message.
         let message = message
             .split_once("; ")
             .filter(|(first, _)| first.starts_with("Listener "))
@@ -189,17 +193,18 @@ impl<'a> Letter<'a> {
         self.dialect.is_none() || self.record.key.is_some() || self.record.value.is_some()
     }
 
-    /// Whether the record should be read from its topic. A share group's copy lacks the record's headers.
+    /// Whether the original record must be read from its source topic: the dead letter has no copy of it, or was written by a share group
+    /// and so lacks the record's headers.
     pub fn needs_source(&self) -> bool {
         !self.has_copy() || self.writer() == Some(Writer::ShareGroup)
     }
 
-    /// The id of the source topic, which only a share group's letter has.
+    /// The id of the failed record's source topic. Only dead letters from share groups carry it.
     pub fn topic_id(&self) -> Option<Uuid> {
         str::from_utf8(self.dialect?.header(self.record, "topic.id")?).ok()?.parse().ok()
     }
 
-    /// Compares the letter with the record that its offset has now, in the topic with this id.
+    /// Checks whether `source`, the record now at the dead letter's original offset in topic `topic_id`, is still the record that failed.
     pub fn identify(&self, source: &ConsumerRecord, topic_id: Uuid) -> Identity {
         let same_if = |holds| if holds { Identity::Same } else { Identity::Other };
         let has_same_content = (&source.key, &source.value) == (&self.record.key, &self.record.value);
@@ -210,7 +215,8 @@ impl<'a> Letter<'a> {
             (Writer::Spring, _) => {
                 self.original_timestamp().map_or(Identity::Unverified, |it| same_if(it == source.timestamp))
             }
-            // Dead letters of Connect and Streams keep the original record's timestamp.
+            // A matching timestamp also identifies the source record, because Connect and Streams dead letters keep the original
+            // timestamp.
             (Writer::Connect | Writer::Streams, _)
                 if has_same_content || source.timestamp == self.record.timestamp =>
             {
@@ -246,7 +252,8 @@ impl<'a> Letter<'a> {
         let mut copy = self.record.clone();
         copy.timestamp = self.original_timestamp().unwrap_or(copy.timestamp);
         let added = self.dialect.map_or(&[][..], |dialect| dialect.added);
-        // Earlier headers of the same name belong to an earlier failure, in the topic that the record returns to.
+        // Remove only the last occurrence of each dead-letter header. Earlier ones are from a previous failure, and were part of the
+        // original record.
         let mut removed = std::collections::BTreeSet::new();
         copy.headers.reverse();
         copy.headers.retain(|(name, _)| {
@@ -257,7 +264,8 @@ impl<'a> Letter<'a> {
         copy
     }
 
-    /// Marks a record as redriven from this letter, after `earlier` redrives.
+    /// Sets the redrive headers of an outgoing record: the redrive count (`earlier` + 1), and this dead letter's topic, partition and
+    /// offset.
     pub fn mark(&self, headers: &mut Headers, earlier: u32) {
         let ConsumerRecord { topic, partition, offset, .. } = self.record;
         headers.retain(|(name, _)| name != REDRIVE_COUNT && name != REDRIVE_FROM);
@@ -289,7 +297,8 @@ mod tests {
         record
     }
 
-    /// The origin, the cause, the message, and the names of the headers that remain.
+    /// Parses a dead letter with these headers, and formats its source position, error cause, error message and the header names that a
+    /// redrive keeps.
     fn read(headers: &[(&str, &[u8])]) -> String {
         let record = record(headers);
         let letter = Letter::parse(&record);

@@ -11,11 +11,11 @@
 //! | `ledger.rs`, `sender.rs` | the offsets that were sent, and the transactions that record them |
 //! | `options.rs`, `report.rs` | what a caller passes and receives |
 //!
-//! **Invariants.** A letter's record and its offset in the ledger are committed in one transaction. The ledger is read only after
-//! the previous run on the topic is fenced. A run ends at the offsets where the topic ended at its start. [`preview`] writes nothing.
-//! Memory holds a few fetch responses, one transaction, and one bit for each sent offset.
+//! **Invariants.** A redriven record and the ledger entry that marks its dead letter as sent are committed in one transaction. The ledger
+//! is read only after the previous redrive of the topic is fenced. A redrive stops at the end offsets that the topic had when it started.
+//! [`preview`] writes nothing. Memory holds a few fetch responses, one transaction, and one bit per redriven offset.
 //!
-//! **It does not know** which broker it talks to, and never deletes a dead letter.
+//! A redrive works with any Kafka broker, and never deletes a dead letter.
 
 mod content;
 mod edit;
@@ -40,7 +40,7 @@ pub use options::Options;
 pub use report::{Cause, EditExample, Progress, Report, SkipReason, Skipped, Target};
 pub use run::{execute, preview};
 
-/// Names the resource in an error, because a broker's message does not.
+/// Returns a function that prefixes an error with the name of the affected resource, which the broker's message omits.
 fn about(resource: impl std::fmt::Display) -> impl Fn(Error) -> Error {
     move |error| Error::new(error.kind(), format!("{resource}: {error:#}"))
 }

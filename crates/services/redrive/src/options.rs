@@ -1,4 +1,4 @@
-//! Which letters a run selects, and how it sends them.
+//! The options of a redrive: which dead letters it selects, and how it resends them.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
@@ -20,7 +20,8 @@ pub struct Options {
     pub since_ms: Option<i64>,
     /// Selects only dead letters before this timestamp.
     pub until_ms: Option<i64>,
-    /// All must match. They see the record's key and value, and the letter's headers, partition, offset and timestamp.
+    /// Selects only dead letters that match all these filters. The filters see the original record's key and value, and the dead letter's
+    /// headers, partition, offset and timestamp.
     pub filters: Vec<Filter>,
     /// Selects only dead letters before these offsets, by partition: [`crate::Report::end_offsets`] of a preview.
     pub end_offsets: Option<BTreeMap<i32, i64>>,
@@ -32,9 +33,10 @@ pub struct Options {
     pub ignores_source: bool,
     /// How many earlier redrives of a record are tolerated. With 0, a record that has failed again is skipped.
     pub earlier_redrives: u32,
-    /// A letter without a copy gets the record at its offset, also if that may be another one than the record that failed.
+    /// For a dead letter that has no copy of the failed record, whether to redrive the record at its source offset even if it may be a
+    /// different one.
     pub trusts_offsets: bool,
-    /// Letters are also sent if it is unknown whether they were sent before their topic was restored.
+    /// Whether to also resend dead letters that may already have been redriven before their topic was restored from a backup.
     pub allows_duplicates: bool,
     /// The edits that are applied, in order, to each record before it is resent.
     pub edits: Vec<Edit>,
@@ -47,7 +49,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// Applies the conditions that need only the letter's headers and timestamp.
+    /// Whether a dead letter passes the time, source topic and cause filters, which need only its headers and timestamp.
     pub(crate) fn selects(&self, letter: &Letter<'_>) -> bool {
         let timestamp = letter.record.timestamp;
         let has_cause = |wanted: &String| {

@@ -10,7 +10,8 @@ use headwater_client::shared::{BaseConfig, ConsumerRecord, SharedConsumer};
 use headwater_client::{Error, ErrorKind, PartitionIndex, Result, TopicPartition};
 use headwater_macros::boxed;
 
-/// Positions also advance without records, over markers and aborted transactions. They are checked this often.
+/// The poll timeout, after which the consumer's positions are checked again. They can advance past transaction markers and aborted
+/// records without any record being returned.
 const POLL_TIMEOUT: Duration = Duration::from_millis(50);
 /// A reader fails if no position advances for this long.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -22,7 +23,7 @@ pub(crate) struct Reader {
     topic: String,
     /// The offsets of each partition that are still to be read.
     remaining: BTreeMap<i32, Range<i64>>,
-    /// The time in polls since a position advanced. The caller's time between polls does not count.
+    /// The total time spent polling since any partition's position last advanced. Time between polls is not counted.
     stalled: Duration,
 }
 
@@ -37,7 +38,7 @@ impl Reader {
             .max_poll_records(MAX_POLL_RECORDS)
             .set("allow.auto.create.topics", false)
             .set("fetch.max.bytes", MAX_FETCH_BYTES)
-            // A fetch that waits at the end of a partition delays the one after a seek.
+            // Keep the fetch wait short, because a fetch that waits at the end of a partition delays the first fetch after a seek.
             .set("fetch.max.wait.ms", POLL_TIMEOUT.as_millis())
             .build()?;
         Ok(Self { consumer, topic: String::new(), remaining: BTreeMap::new(), stalled: Duration::ZERO })

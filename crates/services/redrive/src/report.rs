@@ -1,4 +1,4 @@
-//! What a run found and did. Its size does not grow with the number of letters.
+//! The summary report of a redrive. Its size does not grow with the number of dead letters.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::letter::Letter;
 
-/// Further combinations of cause and source share one row.
+/// The maximum number of report rows by cause and source topic. Further combinations share one row.
 const MAX_CAUSES: usize = 200;
 const OTHER_CAUSES: &str = "(other causes)";
 const MAX_TEXT_BYTES: usize = 300;
@@ -15,7 +15,7 @@ const MAX_TEXT_BYTES: usize = 300;
 /// The progress of a redrive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// The offsets that were read, of `total_offsets`.
+    /// The number of offsets read so far from the dead-letter topic, out of `total_offsets`.
     pub read_offsets: u64,
     pub total_offsets: u64,
     /// The records in committed transactions.
@@ -33,19 +33,21 @@ pub struct Report {
     pub selected: u64,
     /// The number of dead letters that this redrive has sent.
     pub sent: u64,
-    /// The selected and the skipped letters, the largest row first.
+    /// The counts of selected and skipped dead letters by failure cause and source, the most frequent first.
     pub causes: Vec<Cause>,
     pub skipped: Vec<Skipped>,
     pub targets: Vec<Target>,
-    /// Selected letters whose record is read at an offset that nothing in the letter confirms.
+    /// The number of selected dead letters whose original record is read by offset, with no data in the dead letter to verify that it is
+    /// the same record.
     pub unverified: u64,
-    /// Selected letters of share groups whose copy is sent without the record's headers, because the source topic no longer has it.
+    /// The number of share group dead letters that are redriven without the original headers, because the original record is no longer in
+    /// the source topic.
     pub without_headers: u64,
-    /// The first value that the edits have changed.
+    /// An example of the redrive's edits: the first record value that they changed.
     pub edit_example: Option<EditExample>,
     /// False if the run ended before the end of the topic.
     pub is_complete: bool,
-    /// Up to where each partition was read.
+    /// The offset up to which each partition of the dead-letter topic was read.
     pub end_offsets: BTreeMap<i32, i64>,
 }
 
@@ -62,7 +64,7 @@ pub struct Cause {
     pub newest_ms: i64,
 }
 
-/// Why a letter that matches the filters is not sent. A later run considers it again.
+/// Why a dead letter that matches the filters is not redriven. A later redrive considers it again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SkipReason {
@@ -203,7 +205,7 @@ impl Report {
         }
     }
 
-    /// Orders the rows, whose order so far depends on which partition was fetched first.
+    /// Sorts the report's causes and skip reasons, so that their order does not depend on which partition was fetched first.
     pub(crate) fn sort(&mut self) {
         self.causes.sort_by(|a, b| (b.letters, &a.cause, &a.source).cmp(&(a.letters, &b.cause, &b.source)));
         self.skipped.sort_by_key(|row| row.reason as u8);

@@ -1,4 +1,4 @@
-//! One pass over a dead-letter topic. A preview and an execution decide alike; only the second has a [`Sender`].
+//! One redrive pass over a dead-letter topic. A preview selects the same records as a real run, but has no [`Sender`] to produce them.
 
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
@@ -28,7 +28,8 @@ pub async fn preview(
     Run::start(clients, topic, options, false).await?.finish(&mut on_progress).await
 }
 
-/// Sends the selected letters that no earlier run has sent. `on_progress` is also called after each transaction.
+/// Redrives the selected dead letters that no earlier run has redriven. `on_progress` is called as the run proceeds, and after each
+/// transaction.
 ///
 /// # Errors
 /// As [`preview`], and [`Error::is_fenced`] if another run on the topic has started. What was committed stays sent.
@@ -85,7 +86,8 @@ impl<'a> Run<'a> {
         run.plan(available).await.map(|()| run)
     }
 
-    /// Starts reading at the first letters that were not sent, and drops the ledger's entries for deleted letters.
+    /// Starts reading each partition at its first dead letter that has not been redriven, and deletes the ledger entries below the log
+    /// start offsets.
     async fn plan(&mut self, mut ranges: BTreeMap<i32, Range<i64>>) -> Result<()> {
         let mut tombstones = Vec::new();
         for (partition, range) in &mut ranges {
@@ -144,7 +146,7 @@ impl<'a> Run<'a> {
 
     async fn flush(&mut self) -> Result<()> {
         let Some(sender) = &mut self.sender else { return Ok(()) };
-        // The consumer follows a topic's name, but the ledger belongs to its id.
+        // Fail if the dead-letter topic was recreated: the consumer reads it by name, but resent offsets are recorded by topic id.
         if self.topics.dead_letter_topic().await?.0 != self.topic_id {
             let message =
                 format!("The topic {} was deleted and created again during the redrive.", self.topic);
@@ -226,7 +228,7 @@ impl<'a> Run<'a> {
         })
     }
 
-    /// The record that failed: from its topic if the letter lacks a part of it, otherwise from the letter.
+    /// Returns the record that originally failed: from the dead letter if that has a complete copy, otherwise from the source topic.
     async fn original(
         &mut self,
         letter: &Letter<'_>,

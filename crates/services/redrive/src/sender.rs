@@ -1,4 +1,4 @@
-//! Sends records in transactions that also add their letters to the ledger.
+//! Sends redriven records in transactions that also mark their dead letters as redriven in the ledger topic.
 
 use std::num::NonZeroU32;
 use std::time::{Duration, Instant};
@@ -14,29 +14,29 @@ use crate::sources::size;
 
 const MAX_TRANSACTION_RECORDS: usize = 2_000;
 const MAX_TRANSACTION_BYTES: usize = 4 << 20;
-/// With a limit on the rate, a transaction has the records of a fifth of a second.
+/// A rate-limited redrive sizes its transactions so that it commits about this many per second.
 const TRANSACTIONS_PER_SECOND: usize = 5;
 /// After a kill, `read_committed` consumers of the targets wait this long for the open transaction, or until the next run starts.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(30);
-/// A topic's `max.message.bytes` decides, not the producer's default of 1 MiB.
+/// The producer's request size limit, raised from the default of 1 MiB so that the topic's `max.message.bytes` is the effective limit.
 const MAX_REQUEST_BYTES: usize = 32 << 20;
 /// A redrive stops after this many rejected records in a row, because isolating each one takes aborted transactions.
 const MAX_CONSECUTIVE_REJECTIONS: u32 = 50;
 
-/// A record, and the partition and offset of its letter.
+/// A record to redrive, with the partition and offset of the dead letter that it came from.
 type Outgoing = ((i32, i64), Record);
 
 pub(crate) struct Sender {
     producer: SharedTransactionalProducer,
     rate: Option<NonZeroU32>,
-    /// With a rate, the earliest start of the next transaction.
+    /// The earliest time at which the redrive rate limit allows the next transaction to start.
     not_before: Instant,
     pending: Vec<Outgoing>,
     pending_bytes: usize,
     consecutive_rejections: u32,
 }
 
-/// Whether the record itself is the reason, so that others can still be sent.
+/// Whether a produce error is caused by the record itself, such as its size or timestamp, so that other records can still be sent.
 fn is_rejection(error: &Error) -> bool {
     use ErrorCode::{InvalidRecord, InvalidTimestamp, MessageTooLarge, RecordListTooLarge};
     error.kind() == ErrorKind::RecordTooLarge
@@ -63,7 +63,8 @@ fn not_sent(error: Error) -> Error {
 }
 
 impl Sender {
-    /// Fences the previous run on this topic, and waits until its last transaction is committed or aborted.
+    /// Creates the transactional producer for redriving a dead-letter topic. This fences any previous redrive of that topic, and waits
+    /// until its last transaction is committed or aborted.
     pub async fn new(clients: &BaseConfig, topic_id: Uuid, rate: Option<NonZeroU32>) -> Result<Self> {
         let id = format!("headwater-redrive-{topic_id}");
         let builder = (clients.producer().compression(Codec::Lz4).batch_bytes(128 << 10))
@@ -126,7 +127,8 @@ impl Sender {
         Ok(())
     }
 
-    /// Waits outside a transaction, so that consumers do not wait too.
+    /// Sleeps as long as the redrive rate limit requires. It runs between transactions, so that `read_committed` consumers are not held
+    /// up.
     async fn limit_rate(&mut self, records: usize) -> Result<()> {
         let Some(rate) = self.rate else { return Ok(()) };
         let wait = self.not_before.saturating_duration_since(Instant::now());
@@ -134,7 +136,7 @@ impl Sender {
         ClientThread::common()?.run(move |runtime| async move { runtime.sleep(wait).await }).await
     }
 
-    /// Returns the rejection if the transaction was aborted for one.
+    /// Sends records and their ledger update in one transaction. If a rejected record aborts it, returns that record's error.
     async fn transact(&mut self, records: &[Outgoing], ledger: &mut Ledger) -> Result<Option<Error>> {
         let transaction = self.producer.begin().await?;
         let mut deliveries = Vec::with_capacity(records.len());

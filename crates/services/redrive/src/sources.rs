@@ -1,4 +1,5 @@
-//! Reads the records that letters refer to. Letters of one partition mostly come in the order of their records, so one poll serves many.
+//! Reads and caches the original records that dead letters refer to. A partition's dead letters are mostly in offset order, so one poll
+//! finds the records for many of them.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -8,11 +9,11 @@ use headwater_client::shared::{BaseConfig, ConsumerRecord};
 
 use crate::reader::Reader;
 
-/// The limits of the cache. Its newest window is kept whatever its size.
+/// The maximum number of cached ranges of source records. The newest range is kept whatever its size.
 const MAX_WINDOWS: usize = 256;
 const MAX_BYTES: usize = 16 << 20;
 
-/// All committed records of a range of offsets.
+/// The cached committed records of one offset range of a source partition.
 struct Window {
     topic: String,
     partition: i32,
@@ -23,7 +24,7 @@ struct Window {
 
 pub(crate) struct Sources {
     reader: Reader,
-    /// Cached ranges of source records, newest first.
+    /// Cached offset ranges of the original records that dead letters refer to, newest first.
     windows: VecDeque<Window>,
 }
 
@@ -42,7 +43,7 @@ impl Sources {
         Ok(Self { reader: Reader::new(clients)?, windows: VecDeque::new() })
     }
 
-    /// `None` if retention or compaction has removed the record, or if it was never committed.
+    /// Reads the source record at an offset; `None` if retention or compaction has removed it, or if it was never committed.
     pub async fn read(&mut self, topic: &str, partition: i32, offset: i64) -> Result<Option<ConsumerRecord>> {
         let has_offset =
             |it: &Window| it.partition == partition && it.offsets.contains(&offset) && it.topic == topic;

@@ -1,4 +1,4 @@
-//! The topics that letters name. Any producer can write a letter's headers, so a name is checked before it is used.
+//! Looks up the topics named in dead letter headers. Any producer can write those headers, so a topic name is checked before it is used.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::report::{NotSent, SkipReason};
 
 /// The topic cache is cleared when it has this many entries.
 const MAX_CACHED: usize = 10_000;
-/// The bits of `authorized_operations`.
+/// The masks of ACL operations in a topic's `authorized_operations` bit field.
 const READ: i32 = 1 << 3;
 const WRITE: i32 = 1 << 4;
 /// The suffixes after `connect-` in the conventional names of Kafka Connect's storage topics.
@@ -73,12 +73,12 @@ impl Topics {
         }
     }
 
-    /// A topic from which a letter's record may be read.
+    /// Looks up the topic that holds a dead letter's original record, and checks that the caller has READ permission on it.
     pub async fn source(&mut self, name: &str) -> std::result::Result<Topic, NotSent> {
         self.authorized(name, READ, "read").await
     }
 
-    /// A topic to which a letter's record may be sent.
+    /// Looks up the destination topic of a redriven record. Fails if it is the dead-letter topic itself, or the user lacks WRITE on it.
     pub async fn target(&mut self, name: &str) -> std::result::Result<Topic, NotSent> {
         if name == self.dead_letter_topic {
             let message = format!("The topic {name} is the dead-letter topic itself.");
@@ -101,7 +101,8 @@ impl Topics {
             self.cache.insert(name.to_owned(), described);
         }
         let topic = self.cache[name].clone().map_err(|reason| skip(name, reason))?;
-        // `i32::MIN` means that the broker did not report the authorized operations.
+        // Reject the topic if the user lacks the operation. Skip the check for `i32::MIN`, which means that the broker did not report
+        // authorized operations.
         if topic.authorized_operations != i32::MIN && topic.authorized_operations & operation == 0 {
             let message = format!("Not authorized to {verb} the topic {name}.");
             return Err(NotSent::Skipped(SkipReason::NotAuthorized, message));

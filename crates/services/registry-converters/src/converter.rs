@@ -32,9 +32,10 @@ pub struct RegistryConverter {
 }
 
 struct Readers {
-    /// Keeps the schema's address, which is the cache key, from being reused.
+    /// A weak reference that keeps the schema's memory allocated. The cache is keyed by that memory address, so another schema must not
+    /// reuse it.
     _schema: Weak<ResolvedSchema>,
-    /// Only Protobuf has more than one record name.
+    /// The schema's readers by record name. Only a Protobuf schema can have more than one.
     by_name: Vec<(Option<String>, Reader)>,
 }
 
@@ -183,7 +184,8 @@ impl RegistryConverter {
         })
     }
 
-    /// `id_header` is the record's header `__key_schema_id` or `__value_schema_id`, if it has one.
+    /// Deserializes a key or value with its registered schema. `id_header` is the record's `__key_schema_id` or `__value_schema_id`
+    /// header, if any.
     pub async fn deserialize(
         &mut self,
         topic: &str,

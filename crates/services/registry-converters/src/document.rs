@@ -1,4 +1,4 @@
-//! Schemas in JSON. A Connect value serves as the tree, because it keeps the order of members.
+//! Builds schema documents in JSON. They are represented as Connect values, because those preserve the order of object members.
 
 use headwater_connect_data::{ConnectError, Result, Schema, SchemaBuilder, Value, json};
 
@@ -22,7 +22,7 @@ impl Object {
         self
     }
 
-    /// The members `connect.version` and `connect.parameters`.
+    /// Adds the Connect schema's version and parameters to this JSON object, as `connect.version` and `connect.parameters`.
     pub fn with_connect_metadata(self, schema: &Schema) -> Self {
         let parameters: Vec<_> = schema
             .parameters()
@@ -69,7 +69,8 @@ pub(crate) fn members(value: Option<&Value>) -> impl Iterator<Item = (&str, &Val
     entries.iter().filter_map(|(key, value)| Some((key.as_str()?, value)))
 }
 
-/// The reverse of [`Object::with_connect_metadata`].
+/// Copies `connect.version` and `connect.parameters` from a JSON object to a Connect schema. The inverse of
+/// [`Object::with_connect_metadata`].
 pub(crate) fn read_connect_metadata(builder: SchemaBuilder, object: &Value) -> SchemaBuilder {
     let builder = integer(object, "connect.version").into_iter().fold(builder, SchemaBuilder::version);
     members(object.get("connect.parameters"))
@@ -96,7 +97,7 @@ impl Expansion {
         Ok(())
     }
 
-    /// An empty name is for a level that is not a named type.
+    /// Enters a nested type, rejecting recursion and excessive depth. `name` is empty for an anonymous type.
     pub fn enter(&mut self, name: &str) -> Result<()> {
         if !name.is_empty() && self.open.iter().any(|open| open == name) {
             return Err(ConnectError::data(format!(

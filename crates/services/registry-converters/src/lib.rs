@@ -8,7 +8,8 @@
 //! - Reading accepts what any serializer writes, except recursive types, which a Connect schema cannot describe.
 //! - Writing covers what source connectors and transforms produce, so no unions, enums or fixed types.
 //!
-//! This crate does not know tasks or topics' contents, and does not check the paths of TLS stores: the worker does.
+//! The converters are independent of Connect tasks and topic contents. The worker, not this crate, validates the paths of TLS key and
+//! trust stores.
 
 mod avro;
 mod converter;

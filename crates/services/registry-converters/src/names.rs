@@ -2,7 +2,8 @@
 
 use headwater_connect_data::{ConnectError, Result};
 
-/// The name if it is valid. With `scrubs`, an invalid one is changed as Confluent does: URL-encoded, with `_` for what is still invalid.
+/// Validates an Avro or Protobuf name. With `scrubs`, an invalid name is converted as Confluent does: URL-encoded, with `_` for each
+/// remaining invalid character.
 pub(crate) fn identifier(name: &str, scrubs: bool) -> Result<String> {
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
     let starts_with_digit = name.starts_with(|first: char| first.is_ascii_digit());
@@ -22,7 +23,7 @@ pub(crate) fn identifier(name: &str, scrubs: bool) -> Result<String> {
     Ok(starts_with_digit.then(|| "x".to_owned()).into_iter().chain(scrubbed).collect())
 }
 
-/// [`identifier`] for each part between the dots.
+/// Validates or sanitizes a qualified name by applying [`identifier`] to each dot-separated part.
 pub(crate) fn full_name(name: &str, scrubs: bool) -> Result<String> {
     Ok(name.split('.').map(|part| identifier(part, scrubs)).collect::<Result<Vec<_>>>()?.join("."))
 }

@@ -1,4 +1,4 @@
-//! Confluent's settings.
+//! The converters' settings, under Confluent's names.
 
 use headwater_connect_data::json::{self, DecimalFormat};
 use headwater_connect_data::{ConfigDef, ConfigProblem, Properties, Secret, Setting, choices, settings};

@@ -99,9 +99,11 @@ impl Election {
         }
     }
 
-    /// This instance's group metadata, which depends on the group's other members.
+    /// This instance's address and leader eligibility for the election group. Unless `leader.eligibility` is true or false, it is
+    /// eligible only if the group has no eligible member of another registry implementation.
     fn identity(&self, members: &[DescribedGroupMember]) -> Identity {
-        // During a rebalance the coordinator reports no metadata; such a member may be eligible.
+        // Assume that a member without metadata is eligible for leadership, because the coordinator reports no metadata during a
+        // rebalance.
         let is_rival = |member: &DescribedGroupMember| {
             member.client_id != CLIENT_ID
                 && Identity::decode(&member.member_metadata).is_none_or(|it| it.is_eligible)
@@ -113,14 +115,16 @@ impl Election {
         Identity::new(self.context.scheme(), &address.host, address.port, is_eligible)
     }
 
-    /// The group's members; none if it cannot be described. Joining then reports the cause.
+    /// The members of the registry's leader election group. Empty if DescribeGroups fails; the following attempt to join reports the
+    /// error.
     async fn members(&self) -> Vec<DescribedGroupMember> {
         let request = DescribeGroupsRequest { groups: vec![self.group.clone()], ..Default::default() };
         let groups = self.call(request).await.map(|response| response.groups).unwrap_or_default();
         groups.into_iter().flat_map(|group| group.members).collect()
     }
 
-    /// After a kill, the previous process at this address is still a member, and the election would wait for its session to expire.
+    /// Removes this instance's previous process from the group. After a kill it is still a member, and the election would wait for its
+    /// session to expire.
     async fn remove_predecessor(&self, members: &[DescribedGroupMember]) {
         let url = self.identity(members).url();
         let is_predecessor = |member: &&DescribedGroupMember| {

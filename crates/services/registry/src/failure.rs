@@ -40,7 +40,8 @@ impl Failure {
         Self { code: UNKNOWN_LEADER, message: format!("The registry has no leader: {reason}.") }
     }
 
-    /// True if a newer state might have what the request names.
+    /// Whether the request failed with 404, in which case it may succeed after the registry has read the latest records of the schemas
+    /// topic.
     pub(crate) fn is_not_found(&self) -> bool {
         self.status() == StatusCode::NOT_FOUND
     }

@@ -25,7 +25,7 @@ const MAX_HOPS: usize = 3;
 /// A request has this header once for each time that it was forwarded.
 const FORWARDED: &str = "x-forward";
 
-/// How a write was served.
+/// The result of a registry write: executed by this instance, or forwarded to the leader.
 pub(crate) enum WriteOutcome<T> {
     Here(T),
     /// The leader's response.
@@ -37,7 +37,7 @@ pub(crate) struct Instance {
     store: Arc<RwLock<Option<Arc<Store>>>>,
     opening: Arc<Mutex<()>>,
     pub leader: Arc<OnceLock<watch::Receiver<Leader>>>,
-    /// Bounds the threads, and so the memory, of parsing and comparing schemas.
+    /// Limits how many threads parse and compare schemas at once, which also bounds their memory use.
     workers: Arc<Semaphore>,
 }
 
@@ -101,7 +101,7 @@ impl Instance {
         tokio::task::spawn_blocking(move || (work(), permit).0).await.map_err(internal)
     }
 
-    /// Executes the write that `decide` computes. It is first tried on the recent local `state`, so a request that is rejected or
+    /// Executes the registry write that `decide` computes. `decide` first runs on the local `state`, so a request that is rejected or
     /// changes nothing needs no leader.
     pub(crate) async fn write<T: Send + 'static>(
         &self,
@@ -118,7 +118,7 @@ impl Instance {
         let (store, deadline) = (self.store().await?, Instant::now() + LEADER_TIMEOUT);
         while !decision.records.is_empty() {
             if let Some(response) = self.forward_unless_leader(request, deadline).await? {
-                // The caller's next read here has to see its write.
+                // Refresh the local state after a forwarded write, so that the caller's next read from this instance sees it.
                 store.refreshed().await;
                 return Ok(WriteOutcome::Forwarded(response));
             }
@@ -157,7 +157,8 @@ impl Instance {
                 }
                 Leader::Other(url) => match self.context.peers().send(forwarded(request, &url)?).await {
                     Ok(response) => return Ok(Some(response)),
-                    // The leader may have made the write. Repeating a DELETE of the latest version would delete another.
+                    // Never retry a forwarded DELETE: the leader may have executed it, and repeating a DELETE of the latest version would
+                    // delete another version.
                     Err(error) if request.method() == Method::DELETE => {
                         return Err(Failure::forwarding(&error));
                     }

@@ -11,7 +11,7 @@
 //! each writer fences the previous one at the broker, and then decides on the whole log. No connection, topic or group exists before the
 //! first request, and neither topic nor group before the first write.
 //!
-//! **It does not know** the rules of subjects and schemas (`headwater-subjects`), or the broker other than through the client.
+//! The rules for subjects and schemas are in `headwater-subjects`. Brokers are accessed only through the Kafka client.
 
 mod election;
 mod failure;
@@ -33,7 +33,7 @@ pub static REGISTRY: Service = Service {
     settings: settings::ROWS,
     media_types: rest::REQUEST_TYPES,
     error_response: failure::host_error_response,
-    // The election names the leader by host and port, without a path.
+    // Also serve these paths without the service prefix, because the leader election identifies the leader only by host and port.
     root_paths: &["/subjects", "/config", "/mode", "/contexts"],
     ..Service::new("registry", "/registry", |context| {
         context.exempt_from_audit(rest::is_lookup);

@@ -1,4 +1,4 @@
-//! The registry's part of `/platform`. It sends no request.
+//! Builds the registry's status report for the `/platform` endpoint from local state, without network requests.
 
 use std::sync::Arc;
 

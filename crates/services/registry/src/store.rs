@@ -17,9 +17,10 @@ use tokio::time::Instant;
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a request waits for the end of the topic before it uses the state that it has: reads go on while the brokers are down.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
-/// A writer's fence lasts only while the brokers remember its transactional id and its producer id, by default for days.
+/// How long a writer is reused before it fences other writers again. Fencing holds only while the brokers remember its transactional id
+/// and producer id, by default for days.
 const FENCE_LIFETIME: Duration = Duration::from_secs(600);
-/// The start hands records to its second thread in batches of about this size, of which `LOAD_QUEUE` can wait.
+/// The approximate size of the record batches passed to the loader thread at startup. At most `LOAD_QUEUE` batches are queued.
 const LOAD_BATCH_BYTES: usize = 256 << 10;
 const LOAD_QUEUE: usize = 16;
 
@@ -39,7 +40,7 @@ struct Loader {
 }
 
 impl Loader {
-    /// `None` if the thread cannot be started.
+    /// Starts the thread that applies the schemas topic's records at startup; `None` if it cannot be spawned.
     fn start(applied: Arc<ReplayState>) -> Option<Self> {
         let (batches, received) = sync_channel::<Vec<ConsumerRecord>>(LOAD_QUEUE);
         let apply_all = move || received.into_iter().flatten().for_each(|record| applied.apply(record));
@@ -52,12 +53,12 @@ impl Loader {
         self.batch.push(record);
         if self.batch_bytes >= LOAD_BATCH_BYTES {
             self.batch_bytes = 0;
-            // The send fails only after a panic of the receiving thread, which `finish` reports.
+            // Ignore a send error: it means that the loader thread has panicked, which `finish` reports.
             let _ = self.batches.send(std::mem::take(&mut self.batch));
         }
     }
 
-    /// Waits until all records are applied. Returns false if that has panicked.
+    /// Waits until the loader thread has applied all records. Returns false if the thread panicked.
     fn finish(self) -> bool {
         let _ = self.batches.send(self.batch);
         drop(self.batches);
@@ -87,9 +88,9 @@ pub(crate) struct Store {
     transactional_id: String,
     /// The writer of the schemas topic, with the time at which it fenced earlier writers.
     writer: Mutex<Option<(ExclusiveWriter, Instant)>>,
-    /// After a refresh has timed out, requests do not wait for the brokers until then.
+    /// Until this time, requests use the cached state without catching up with the schemas topic, because the last refresh timed out.
     refresh_paused_until: std::sync::Mutex<Instant>,
-    /// The topic was deleted and created again, so the state is of no use.
+    /// Whether the schemas topic was deleted and recreated, which invalidates the registry state loaded from it.
     is_obsolete: AtomicBool,
 }
 
@@ -122,7 +123,8 @@ impl Store {
             None => follower.apply(record),
         };
         let log = builder.open_lazily(apply).await?;
-        // The lock is held until the loader has finished, so that no later record overtakes its last ones.
+        // Hold the lock while the initial load of the schemas topic finishes, so that newly consumed records are applied after the loaded
+        // ones.
         let finish = move || {
             let mut slot = loader.lock().unwrap_or_else(PoisonError::into_inner);
             slot.take().is_none_or(Loader::finish)
@@ -146,7 +148,7 @@ impl Store {
         })
     }
 
-    /// The current state. It is a different allocation after every change.
+    /// A snapshot of the registry's state. Every change creates a new `Arc`, so comparing pointers detects changes.
     pub(crate) fn snapshot(&self) -> Arc<Registry> {
         Arc::clone(&self.applied.state.read().unwrap_or_else(PoisonError::into_inner))
     }
@@ -155,7 +157,8 @@ impl Store {
         self.is_obsolete.load(Ordering::Acquire)
     }
 
-    /// The state with everything that any instance has acknowledged, or the current one if the brokers do not respond in time.
+    /// Reads the schemas topic to its end and returns the registry state, which then includes all acknowledged writes. Returns the cached
+    /// state if the brokers do not respond in time.
     pub(crate) async fn refreshed(&self) -> Arc<Registry> {
         let paused_until = || self.refresh_paused_until.lock().unwrap_or_else(PoisonError::into_inner);
         if Instant::now() >= *paused_until() {
@@ -173,7 +176,8 @@ impl Store {
         }
     }
 
-    /// Makes a new writer. Another instance can fence it before its first record; that record is a NOOP, so it is safe to try again.
+    /// Creates a writer that fences all earlier ones. It retries if another instance fences it first, which is safe because its first
+    /// record is a NOOP.
     async fn fence(&self) -> Result<ExclusiveWriter> {
         let deadline = Instant::now() + STEP_TIMEOUT;
         loop {
@@ -184,7 +188,8 @@ impl Store {
         }
     }
 
-    /// Waits for this instance's turn to write, and fences all other writers if it has not yet. Afterwards the state is complete.
+    /// Takes the write lock for the schemas topic, and fences other writers unless that was done recently. The local state then includes
+    /// all earlier writes.
     pub(crate) async fn lock(&self) -> Result<WriteLock<'_>> {
         let mut slot = self.writer.lock().await;
         let (writer, fenced_at) =
@@ -211,7 +216,8 @@ impl WriteLock<'_> {
         match writer.write_all(records.into_iter().map(entry)).await {
             Ok(base_offset) => {
                 *self.slot = Some((writer, fenced_at));
-                // A deposed leader of another implementation is not fenced, and may have taken the same id first.
+                // Report a conflict if replay skipped any of these records: a deposed leader of another registry implementation is not
+                // fenced, and may have taken the same schema id first.
                 Ok(self.store.applied.skipped.load(Ordering::Acquire) < base_offset)
             }
             Err(error) if error.is_fenced() && !error.may_have_been_written() => Ok(false),

@@ -1,4 +1,4 @@
-//! A request's access to the cluster and the registry, as its caller.
+//! Gives a REST request access to Kafka and the schema registry with the caller's credentials.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub(crate) const MAX_RECORDS: usize = 50_000;
 const RESERVED: &percent_encoding::AsciiSet =
     &percent_encoding::NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
-/// The router's state.
+/// The state that all REST Proxy handlers share: the service context and the consumer instances.
 #[derive(Clone)]
 pub(crate) struct Proxy {
     pub context: Context,
@@ -50,7 +50,8 @@ impl FromRequestParts<Proxy> for Call {
     }
 }
 
-/// The proxy's own entry among the clients that a caller shares between services.
+/// Wraps a Kafka client in a distinct type, so that the REST proxy gets its own entry in the per-caller client cache that all services
+/// share.
 #[derive(Clone)]
 struct ProxyClient<T>(T);
 
@@ -96,7 +97,7 @@ impl Call {
             {
                 builder = builder.set(&format!("schema.registry.{name}"), value);
             }
-            // Anonymous callers share one client, so it must not have the header of any of them.
+            // Forward the `Authorization` header only for authenticated callers, because anonymous callers share one registry client.
             let authorization = self.header(header::AUTHORIZATION).filter(|_| self.caller.is_authenticated());
             builder = match (settings.text("schema.registry.basic.auth.user.info"), authorization) {
                 (Some(user_info), _) => builder.set("basic.auth.user.info", user_info),
@@ -111,7 +112,8 @@ impl Call {
     fn producer(&self) -> Result<SharedProducer> {
         let clients = self.caller.clients();
         let build = || {
-            // The timeouts end before the host's default of 30 s, so that the caller gets each record's result.
+            // Keep the producer's timeouts below the default HTTP request timeout of 30 s, so that the caller gets a result for each
+            // record.
             let builder = clients
                 .config()?
                 .producer()
@@ -122,7 +124,7 @@ impl Call {
                 .set("max.block.ms", 5_000)
                 .set("request.timeout.ms", 10_000)
                 .set("delivery.timeout.ms", 20_000);
-            // The topic's limit applies instead of the client's.
+            // Raise `max.request.size`, so that the topic's `max.message.bytes` is the effective limit.
             builder.set("max.request.size", 16 << 20).build().map(ProxyClient)
         };
         Ok(clients.cached(build)?.0)
@@ -149,7 +151,7 @@ impl Call {
         while !topic_exists && let Some(record) = records.next() {
             let result = acknowledged(enqueue(&producer, partitions, record).await).await;
             topic_exists = result.is_ok();
-            // The producer reports a topic that is not created automatically as a timeout.
+            // After a retriable error, check that the topic exists, because the producer reports a missing topic as a timeout.
             if result.as_ref().is_err_and(|error| error.kind == ErrorKind::Retriable) {
                 self.admin()?.describe_topic(topic).await?;
                 topic_exists = true;

@@ -19,7 +19,8 @@ use crate::format::Format;
 const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// An instance has its creator's credentials, so other principals must not find it.
+/// Identifies a consumer instance. It includes the principal, because the instance has its creator's credentials and must be inaccessible
+/// to others.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct InstanceId {
     pub principal: String,
@@ -31,7 +32,7 @@ pub(crate) enum Subscription {
     None,
     Topics(Vec<String>),
     Pattern,
-    /// The client has assigned partitions.
+    /// The REST client has assigned partitions manually instead of subscribing.
     Manual,
 }
 
@@ -42,7 +43,8 @@ pub(crate) struct Instance {
     pub subscription: Subscription,
     /// True from a subscription until the group's first assignment.
     pub is_joining: bool,
-    /// Each partition's first record that was polled and is in no response. It is kept here because a request can be cancelled.
+    /// By partition, the offset of the first record that was polled but not yet returned in an HTTP response. It is stored in the
+    /// consumer instance because a request can be cancelled.
     undelivered: BTreeMap<TopicPartition, i64>,
     last_used: Instant,
 }
@@ -60,8 +62,8 @@ impl Instance {
         }
     }
 
-    /// The records are returned again unless [`Instance::set_undelivered`] omits them. A response must not combine two calls, because
-    /// the second may commit the records of the first.
+    /// Polls records, which are redelivered until a call of [`Instance::set_undelivered`] omits them. A response must not combine two
+    /// polls, because the second may commit the records of the first.
     pub(crate) async fn poll(&mut self, timeout: Duration) -> Result<Vec<ConsumerRecord>> {
         let mut deadline = Instant::now() + if self.is_joining { JOIN_TIMEOUT } else { timeout };
         loop {
@@ -82,7 +84,8 @@ impl Instance {
         }
     }
 
-    /// An invalid position fails one request. The next one continues without skipping a record that is still in the log.
+    /// Polls the consumer. An invalid position fails one request; the next one resumes without skipping any record that is still in the
+    /// log.
     async fn poll_event(&mut self, timeout: Duration) -> Result<ConsumerEvent> {
         let event = self.consumer.poll_event(timeout).await;
         let Some(discontinuity) = event.as_ref().err().and_then(|error| error.discontinuity()) else {
@@ -109,14 +112,14 @@ impl Instance {
         let positions = self.consumer.positions().await?;
         for (partition, &offset) in &self.undelivered {
             let result = match positions.get(partition) {
-                // With the leader epoch, a later truncation is still detected.
+                // Keep the leader epoch when seeking back, so that a later log truncation is still detected.
                 Some(current) => {
                     self.consumer.seek_to_position(partition, LogPosition { offset, ..current.into() }).await
                 }
                 None => self.consumer.seek(partition, offset).await,
             };
             match result {
-                // The partition is no longer assigned.
+                // Ignore a failed seek in a partition that is no longer assigned.
                 Err(error) if error.kind() == headwater_client::ErrorKind::IllegalState => {}
                 result => result?,
             }
@@ -171,7 +174,7 @@ impl Instances {
         Ok(())
     }
 
-    /// Waits for earlier requests. The instance's positions are then those after its last response.
+    /// Locks a consumer instance, waiting for earlier requests, and rewinds it to the first records that no response has delivered.
     pub(crate) async fn lock(&self, id: &InstanceId) -> Result<LockedInstance> {
         let slot = self.slots().get(id).cloned().ok_or_else(not_found)?;
         let mut instance =

@@ -1,4 +1,4 @@
-//! For programs without an executor.
+//! Runs this crate's futures in programs without an async executor.
 
 use std::pin::pin;
 use std::sync::Arc;

@@ -12,7 +12,7 @@ use crate::{Error, Registration, RegistryClient, ResolvedSchema, Result, topic_s
 pub struct Decoded {
     /// The decoded data as one line of JSON.
     pub json: String,
-    /// The id or the GUID that the record names.
+    /// The schema id or schema GUID that the record refers to.
     pub id: SchemaId,
     /// The schema with which the key or value was written.
     pub schema: Arc<ResolvedSchema>,
@@ -30,7 +30,7 @@ pub fn id_header(part: Part, headers: &[(String, Option<Vec<u8>>)]) -> Option<&[
     headers.iter().rfind(|(name, _)| name == header_name(part))?.1.as_deref()
 }
 
-/// As [`id_header`], among the headers of a record that borrows from its batch.
+/// Finds the schema id header of a key or value, like [`id_header`], among borrowed record headers.
 pub fn header_in<'a>(
     part: Part,
     headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)>,
@@ -41,7 +41,8 @@ pub fn header_in<'a>(
 impl RegistryClient {
     /// Converts a key or value to JSON, whatever its format. The schema is named by a prefix or by a header.
     ///
-    /// An id is looked up in the default context. [`Self::decode_from`] also reads the records of other contexts.
+    /// The record's schema id is looked up in the registry's default context. Use [`Self::decode_from`] for records whose schemas may be
+    /// in other contexts.
     pub async fn decode(
         &self,
         part: Part,
@@ -97,7 +98,7 @@ pub struct Encoder {
 }
 
 impl Encoder {
-    /// `codec` is that of the registered schema; for Protobuf, of one of its messages.
+    /// Creates an encoder for a registered schema. `codec` is that schema's codec; for Protobuf, the codec of one of its messages.
     pub fn new(
         codec: RecordCodec,
         registration: Registration,
@@ -126,7 +127,8 @@ impl Encoder {
         self.frame(json.len(), headers, |out| Ok(self.codec.from_json(json, out)?))
     }
 
-    /// The key or value whose record `write` appends, in about `size` bytes. After an error `headers` is unchanged.
+    /// Adds the schema id, as a prefix or a header, to the payload that `write` appends. `size` estimates the payload's length. After an
+    /// error, `headers` is unchanged.
     #[inline]
     pub fn frame(
         &self,
@@ -139,7 +141,7 @@ impl Encoder {
             out.extend_from_slice(&self.prefix);
         }
         write(&mut out)?;
-        // A header that was copied from another record would take precedence over the prefix.
+        // Remove any schema id header that was copied from another record, because it would take precedence over the id prefix.
         headers.retain(|(name, _)| name != self.header);
         if self.placement == IdPlacement::Header {
             headers.push((self.header.to_owned(), Some(self.prefix.clone())));

@@ -1,4 +1,4 @@
-//! Failures, by what the caller can do about them.
+//! The crate's errors, classified by how the caller should handle them.
 
 use headwater_client::ErrorKind;
 use headwater_client::typed::{FormatError, Unfit};

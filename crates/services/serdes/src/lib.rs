@@ -20,7 +20,7 @@
 //! threads of their own. A record whose schema is cached needs no request. Only the configured URLs are contacted, and
 //! no error contains a credential.
 //!
-//! **It does not know** brokers, or the rules of the three schema languages (`headwater-schema`).
+//! This crate does not contact brokers. The three schema languages are implemented in `headwater-schema`.
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]

@@ -48,13 +48,13 @@ pub struct ResolvedSchema {
     source: SchemaText,
     parsed: Schema,
     dependencies: Vec<(String, String)>,
-    /// A Protobuf file without messages is a valid schema, but has no records.
+    /// The schema's record codec. It can be an error for a valid schema, such as a Protobuf file without messages.
     codec: Result<RecordCodec>,
     bytes: usize,
 }
 
 impl ResolvedSchema {
-    /// `dependencies` are names and texts, each before the schemas that use it.
+    /// Parses a schema. `dependencies` are the names and texts of its references, each before the schemas that use it.
     pub(crate) fn new(source: SchemaText, dependencies: &[(String, String)]) -> Result<Self> {
         let borrowed: Vec<_> = dependencies.iter().map(|(name, text)| Dependency { name, text }).collect();
         let parsed = Schema::parse(source.format, &source.text, &borrowed)?;

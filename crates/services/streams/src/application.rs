@@ -22,7 +22,7 @@ use crate::supervisor;
 
 /// Turns a [`Topology`] into an [`Application`].
 pub trait Connect {
-    /// An application of the cluster with these `host:port` addresses, separated by commas.
+    /// Creates a streams application for the cluster at `bootstrap_servers` (comma-separated `host:port` addresses).
     fn connect(self, bootstrap_servers: &str) -> Application;
 
     /// An application whose clients use this configuration. Client settings given with [`Application::set`] then need a prefix.
@@ -230,7 +230,7 @@ async fn run(
         Err(error) => return drop(started.send(Err(error))),
     };
     let instance = Arc::clone(&prepared.instance);
-    // If the caller is gone, dropping the handle stops the instance.
+    // Ignore a send error: if the caller is gone, the handle is dropped, which stops the Streams instance.
     drop(started.send(Ok(Running::new(Arc::clone(&instance)))));
     supervisor::run(prepared).await;
     instance.state.close();

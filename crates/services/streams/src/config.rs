@@ -17,7 +17,7 @@ use crate::pool::Placement;
 
 const MAX_THREADS: usize = 1_024;
 
-/// Fetches are small, because each input partition buffers two of them.
+/// The main consumer's default settings. Fetch sizes are small, because each input partition buffers two fetches.
 const CONSUMER_DEFAULTS: &[(&str, &str)] = &[
     ("auto.offset.reset", "earliest"),
     ("max.partition.fetch.bytes", "262144"),
@@ -36,7 +36,7 @@ const RESERVED: &[&str] = &["group.id", "group.instance.id", "enable.auto.commit
 /// What happens to an input record that cannot be deserialized or has no valid timestamp.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum BadRecords {
-    /// The application commits the records before it and fails. After a restart it reads the record again.
+    /// The application commits its progress up to the bad record and then fails. After a restart it reads the bad record again.
     #[default]
     Fail,
     /// The record is logged and skipped.
@@ -45,20 +45,20 @@ pub enum BadRecords {
     DeadLetter(String),
 }
 
-/// Is told of each record that [`BadRecords::Skip`] skips.
+/// A callback that is invoked for each record that [`BadRecords::Skip`] skips.
 pub(crate) type SkipListener = Arc<dyn Fn(&BadRecord) + Send + Sync>;
 
 /// A handler for a record that cannot be processed. It returns whether the application continues.
 pub(crate) type UnusableHandler = Arc<dyn Fn(&UnusableRecord) -> ControlFlow<()> + Send + Sync>;
 
-/// The user's functions for records that cannot be used.
+/// The application's callbacks for skipped records and for records that cannot be processed.
 #[derive(Clone, Default)]
 pub(crate) struct Listeners {
     pub(crate) skipped: Option<SkipListener>,
     pub(crate) unusable: Option<UnusableHandler>,
 }
 
-/// How the clients reach the cluster.
+/// The source of the Kafka clients' connection settings: the application's properties, or an existing client configuration.
 #[derive(Clone)]
 pub(crate) enum Connection {
     /// Connects as the properties specify, optionally with credentials given separately.
@@ -104,7 +104,7 @@ pub(crate) struct QueryConfig {
     pub(crate) timeout: Duration,
 }
 
-/// The common client settings, and what each client adds to them.
+/// The settings of the application's Kafka clients: those common to all, and each client's own.
 pub(crate) struct Clients {
     pub(crate) base: BaseConfig,
     pub(crate) admin: Properties,
@@ -246,7 +246,8 @@ fn bad_records(unread: &mut RemainingProperties) -> Result<BadRecords> {
 }
 
 impl Clients {
-    /// `transaction_interval` is the commit interval of an application with exactly-once processing.
+    /// Splits the remaining properties into each client's settings. `transaction_interval` is the commit interval if exactly-once
+    /// processing is enabled.
     fn parse(
         mut unread: RemainingProperties,
         connection: Connection,

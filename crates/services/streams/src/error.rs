@@ -78,7 +78,8 @@ impl fmt::Debug for Error {
     }
 }
 
-/// Errors that the client does not retry, but that end with a new producer or a new membership.
+/// Error codes that the Kafka client does not retry, but from which the application recovers by creating a new producer or rejoining the
+/// group.
 const RECOVERABLE: &[ErrorCode] = &[
     ErrorCode::FencedMemberEpoch,
     ErrorCode::GroupIdNotFound,

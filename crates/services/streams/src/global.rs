@@ -12,7 +12,7 @@ use crate::lookup::{self, Topics};
 use crate::restore::RestoringStore;
 use crate::state::{GLOBAL, StoreId, StoreStatus};
 
-/// How often the topics are checked for new partitions and for a new id.
+/// How often the topics of global tables are checked for added partitions and for a changed topic id.
 const TOPIC_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 pub(crate) fn store_id(spec: &StoreSpec) -> StoreId {

@@ -13,7 +13,7 @@ use crate::instance::{Instance, ThreadLink};
 use crate::machine::assignment::host_map;
 use crate::machine::member::Step;
 
-/// Short enough for several attempts within the default session timeout of 45 s.
+/// The timeout of a heartbeat request, short enough for several attempts within the default session timeout of 45 s.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -63,7 +63,7 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
     link.member().failure().cloned().map_or(Ok(()), Err)
 }
 
-/// Returns whether the member was settled before the response, and still is.
+/// Sends a StreamsGroupHeartbeat and applies the response. Returns whether the member's assignment was stable both before and after it.
 async fn heartbeat(
     instance: &Instance,
     link: &ThreadLink,

@@ -9,7 +9,7 @@ use crate::instance::{Instance, Status};
 use crate::lookup;
 
 const PARTITION_COUNT_INTERVAL: Duration = Duration::from_secs(60);
-/// The shortest pause of a loop, whatever its setting.
+/// The minimum interval between runs of the purge and cleanup tasks, even if a shorter one is configured.
 const MIN_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_CLEANUP_INTERVAL: Duration = Duration::from_secs(10);
 

@@ -56,7 +56,7 @@ impl ThreadLink {
         lock(&self.member)
     }
 
-    /// Changes the member and lets its driver act on the change.
+    /// Updates the stream thread's group member state, and wakes its heartbeat task to act on the update.
     pub(crate) fn update_member(&self, change: impl FnOnce(&mut Member)) {
         change(&mut self.member());
         self.wake_member.notify_one();
@@ -97,8 +97,8 @@ impl Instance {
         let link = |index: usize| {
             let join = StreamsGroupHeartbeatRequest {
                 group_id: topology.application_id().to_owned(),
-                // A restarted process takes the place of its old members, and gets their tasks without waiting for the session
-                // timeout. The host name keeps a copy of the state directory from doing the same to a running process.
+                // Use a stable member id, so that a restarted process gets its tasks back without waiting for the session timeout. The
+                // host name keeps a copied state directory from taking over a running process's members.
                 member_id: format!("{}-{}-{}", state.process_id, runtime.host_name(), index + 1),
                 rebalance_timeout_ms: config.max_poll_interval_ms,
                 topology: Some(wire_topology(&topology, config.topology_epoch, &config.topics)),
@@ -156,7 +156,7 @@ impl Instance {
             .local_admin(&self.runtime, &with_client_id(&clients.admin, self.client_id(suffix)))?)
     }
 
-    /// As [`Instance::admin`], but in a pool all instances on the calling thread use the same client.
+    /// Returns the admin client that a pool's instances share on this thread, or without a pool a new one from [`Instance::admin`].
     pub(crate) fn shared_admin(&self, suffix: &str) -> Result<Rc<Admin>> {
         match &self.config.placement {
             Some(placement) => placement.pool.admin(),

@@ -26,14 +26,14 @@
 //! | stream threads | user code; each has its own consumers and producer (`thread`, `restore`) |
 //! | background | global tables, queries between instances, purging and cleanup (`global`, `query`, `housekeeping`) |
 //!
-//! The instances of a [`Pool`] share these threads.
+//! Application instances in the same [`Pool`] share the control, stream and background threads.
 //!
 //! Invariants:
 //! - Stores are changed only after the commit in Kafka, atomically with their changelog offsets (`state`).
 //! - Every commit carries the member's id and epoch, and an offset of every task that has output, so the coordinator fences it.
 //! - Memory is bounded by settings: fetched and buffered input, the record cache, uncommitted changes, and the producer's buffer.
 //!
-//! What it does not know: how operators work, how tasks are assigned, and anything of the broker or the other services.
+//! Out of scope: the implementation of operators, task assignment, and the internals of the broker and the other services.
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]

@@ -10,7 +10,7 @@ use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition, Uuid};
 use crate::error::{Error, ErrorKind, Result};
 
 const RETRY_BACKOFF: Duration = Duration::from_millis(100);
-/// Every so many failed attempts are logged as a warning.
+/// One in this many failed lookup attempts is logged as a warning.
 const WARN_EVERY: u32 = 200;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,7 +64,8 @@ pub(crate) async fn topics(admin: &Admin, mut names: Vec<String>) -> Result<Topi
     Ok(topics)
 }
 
-/// The end is the high watermark and not the last stable offset, since an open transaction of the previous owner may still commit.
+/// Lists each partition's offset range. It ends at the high watermark instead of the last stable offset, because an open transaction of
+/// the task's previous owner may still commit.
 pub(crate) async fn log_ranges(admin: &Admin, partitions: &[TopicPartition]) -> Result<LogRanges> {
     let mut ranges = LogRanges::new();
     for spec in [OffsetSpec::Earliest, OffsetSpec::Latest] {
@@ -82,7 +83,8 @@ pub(crate) async fn log_ranges(admin: &Admin, partitions: &[TopicPartition]) -> 
     }
 }
 
-/// With `require_stable`, fails with a temporary error while a transaction that commits one of the offsets is open.
+/// Fetches a group's committed offsets. With `require_stable`, it fails with a temporary error while an open transaction includes one of
+/// them.
 pub(crate) async fn committed_offsets(
     admin: &Admin,
     group: &str,

@@ -21,8 +21,9 @@ thread_local! {
 
 /// Runs many applications of one cluster and one principal on a fixed number of threads.
 ///
-/// Each application keeps its own group members, consumers and producers, and so its own transactions. Its functions must not block,
-/// because that delays the other applications of their thread. The threads end when all clones and all instances are dropped.
+/// Applications in a pool share threads, but each keeps its own group members, consumers, producers and transactions. Their processing
+/// functions must not block, because that delays the other applications on the thread. The threads end when all clones of the pool and
+/// all instances are dropped.
 #[derive(Clone)]
 pub struct Pool(pub(crate) Arc<Shared>);
 
@@ -109,8 +110,8 @@ impl Placement {
         Placement { pool: Arc::clone(&pool.0), cores: (0..threads).map(choose).collect() }
     }
 
-    /// Lets the core's other busy stream threads run first. They leave the queue one at a time, and the sockets are polled in between,
-    /// so the requests of a commit wait for one turn each, however many applications are busy.
+    /// Yields to the other busy stream threads on this core. They resume one at a time with socket polling in between, so each request of
+    /// a commit waits for only one thread's turn, however many applications are busy.
     pub(crate) async fn yield_turn(&self, thread: usize) {
         let _first_in_queue = self.pool.turns[self.cores[thread]].lock().await;
         tokio::task::yield_now().await;

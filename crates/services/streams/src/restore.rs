@@ -25,7 +25,8 @@ pub(crate) struct RestoringStore {
 }
 
 impl RestoringStore {
-    /// Continues at the store's checkpoint. A store whose checkpoint is not within `partitions` is cleared first.
+    /// Prepares to restore a state store from its checkpoint. The store is cleared first if the checkpoint is outside the offset ranges
+    /// of its changelog `partitions`.
     pub(crate) fn new(
         spec: &StoreSpec,
         mut store: BufferedStore,
@@ -67,7 +68,7 @@ impl RestoringStore {
         self.store.checkpoint.offsets[&changelog.partition.partition.0]
     }
 
-    /// The consumer must have been assigned [`RestoringStore::partitions`].
+    /// Seeks the consumer to the store's changelog positions. It must already be assigned [`RestoringStore::partitions`].
     pub(crate) fn seek(&self, consumer: &Consumer) -> Result<()> {
         self.changelogs.iter().try_for_each(|it| Ok(consumer.seek(&it.partition, self.position(it))?))
     }
@@ -87,7 +88,8 @@ impl RestoringStore {
             let batch =
                 consumer.poll_partition(&changelog.partition, RECORDS_PER_BATCH).map_err(|error| {
                     match error.kind() {
-                        // The next attempt finds the checkpoint out of range, and clears the store.
+                        // Treat an invalid changelog offset as a temporary error: the next restore attempt finds the checkpoint out of
+                        // range and clears the store.
                         ClientErrorKind::NoOffset => Error::new(ErrorKind::Unavailable, error.to_string()),
                         _ => error.into(),
                     }

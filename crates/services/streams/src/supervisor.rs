@@ -83,7 +83,7 @@ async fn missing_topics(admin: &Admin, names: Vec<String>) -> Result<Vec<String>
     Ok(missing)
 }
 
-/// Sink topics come first: the broker may create them, and one of them may also be a source.
+/// Checks that the topology's topics exist. Sink topics are checked first, because the broker may auto-create one that is also a source.
 async fn check_topics(runtime: &Runtime, admin: &Admin, topology: &Topology, config: &Config) -> Result<()> {
     let subtopologies = topology.subtopologies();
     let internal =
@@ -116,7 +116,7 @@ async fn check_topics(runtime: &Runtime, admin: &Admin, topology: &Topology, con
     }
 }
 
-/// In a streams group the number of standbys is a setting of the group, not of its members.
+/// Sets `streams.num.standby.replicas`, which in a streams group is a setting of the group instead of its members.
 async fn set_standby_replicas(admin: &Admin, group: &str, replicas: Option<u16>) -> Result<()> {
     let Some(replicas) = replicas else { return Ok(()) };
     let name = "streams.num.standby.replicas".to_owned();
@@ -182,7 +182,7 @@ fn spawn(
     has_ended
 }
 
-/// As [`spawn`], for a part of the background core that is dropped when the instance begins to stop.
+/// Runs a part of the instance on the background core, like [`spawn`], and cancels it when the instance begins to stop.
 fn spawn_background(
     instance: &Arc<Instance>,
     name: &'static str,
@@ -196,7 +196,8 @@ fn spawn_background(
     })
 }
 
-/// Runs the instance until it has stopped. The caller then closes its state and publishes the end.
+/// Runs a streams instance's threads and background tasks until it has stopped. The caller then closes the state stores and publishes the
+/// final status.
 pub(crate) async fn run(Prepared { instance, listener }: Prepared) {
     let runtime = &instance.runtime;
     let mut parts = vec![

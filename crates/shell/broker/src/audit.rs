@@ -46,7 +46,7 @@ impl AuditLog {
         lock(&self.buffer)
     }
 
-    /// The buffer's monotonic time.
+    /// The current monotonic time, as used by the audit event buffer.
     pub(crate) fn now_ms(&self) -> u64 {
         (self.runtime.now() - self.started).as_millis() as u64
     }

@@ -105,7 +105,8 @@ impl<'a> Writer<'a> {
             return Ok(());
         }
         let replication_factor = broker.config.current().offsets_topic().replication_factor;
-        // The other brokers of a new cluster are still starting.
+        // Do not create the audit topic until enough brokers are unfenced for its replication factor; those of a new cluster may still be
+        // starting.
         if image.cluster.brokers().filter(|it| !it.fenced).count()
             < usize::from(replication_factor.unsigned_abs())
         {
@@ -119,7 +120,7 @@ impl<'a> Writer<'a> {
     async fn append(&self, partition: usize, events: &[Event]) -> Result<(), ErrorCode> {
         let image = self.broker.image();
         let topic = image.topics.by_name(TOPIC).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        // An operator may have created the topic with fewer partitions.
+        // Take the index modulo the actual partition count, because an operator may have created the audit topic with fewer partitions.
         let partition = PartitionIndex((partition % topic.partition_count().max(1)) as i32);
         let mut builder = BatchBuilder::new(BatchOptions::default());
         for event in events {

@@ -21,9 +21,9 @@ use crate::quorum::QuorumHandle;
 pub enum Authorizer {
     /// Every principal may do everything, as in Kafka without `authorizer.class.name`.
     AllowAll,
-    /// The ACLs of the metadata.
+    /// Authorizes by the ACLs in the cluster metadata.
     Acls(Arc<AclAuthorizer>),
-    /// A function decides; for tests of denials.
+    /// Authorizes by calling a function; used to test denials.
     Rules(fn(&Principal, AclOperation, Resource<'_>) -> bool),
 }
 
@@ -34,7 +34,7 @@ impl Authorizer {
         config.map_or(Self::AllowAll, |config| NodeRules::new(config, runtime, quorum).into_authorizer(None))
     }
 
-    /// As [`Self::new`], with the node's protected resources and audit log.
+    /// Creates the configured authorizer like [`Self::new`], adding the node's protected resources and audit log.
     pub(crate) fn of_node(
         config: &NodeConfig,
         audit: Option<Arc<AuditLog>>,
@@ -46,7 +46,7 @@ impl Authorizer {
         NodeRules { protected, ..NodeRules::new(settings, runtime, quorum) }.into_authorizer(audit)
     }
 
-    /// The authorizer for a client that is in these groups.
+    /// Returns the authorizer for a client that has these `Group:` principals.
     pub(crate) fn with_groups(&self, groups: Groups) -> Self {
         let Self::Acls(acls) = self else { return self.clone() };
         Self::Acls(Arc::new(AclAuthorizer {
@@ -56,13 +56,14 @@ impl Authorizer {
         }))
     }
 
-    /// As [`Self::with_groups`], for a forwarded request. The broker that received it records it in the audit log.
+    /// Returns the authorizer for a forwarded request. Unlike [`Self::with_groups`], it writes no audit events, because the forwarding
+    /// broker does.
     pub(crate) fn for_forwarded(&self, groups: Groups) -> Self {
         let Self::Acls(acls) = self else { return self.clone() };
         Self::Acls(Arc::new(AclAuthorizer { node: Arc::clone(&acls.node), groups, audit: None }))
     }
 
-    /// The client's groups.
+    /// The `Group:` principals of the authenticated client.
     pub(crate) fn groups(&self) -> &Groups {
         static NONE: Groups = Groups::new();
         if let Self::Acls(acls) = self { &acls.groups } else { &NONE }
@@ -95,8 +96,9 @@ impl Authorizer {
         matches!(self, Self::Acls(acls) if acls.node.protected.contains(resource.kind(), resource.name()))
     }
 
-    /// Whether an existing protected topic may be described by name with only an ACL on `*`. That also needs DESCRIBE on the
-    /// cluster, which already reveals the topic's replicas and sizes. Listings still omit the topic, so no pattern subscribes to it.
+    /// Whether a wildcard (`*`) topic ACL is enough to describe this existing protected topic by name. The client must also have DESCRIBE
+    /// on the cluster, which already reveals the topic's replicas and sizes. Topic listings still omit it, so pattern subscriptions do
+    /// not match it.
     pub(crate) fn allows_inspection(&self, client: Client<'_>, operation: AclOperation, topic: &str) -> bool {
         let Self::Acls(acls) = self else { return false };
         let resource = Resource::Topic(topic);
@@ -119,7 +121,7 @@ impl Authorizer {
                 it.member(client),
                 operation,
             ),
-            // Test rules cannot list topics, so check the wildcard name.
+            // A test's authorization function cannot enumerate topics, so check it with the wildcard topic name.
             Self::Rules(allows) => allows(client.principal, operation, Resource::Topic("*")),
         }
     }
@@ -170,7 +172,7 @@ impl AclAuthorizer {
         let node = &self.node;
         let image = node.quorum.image();
         if image.provenance.offset == Offset::NONE && !self.is_super_user(client.principal) {
-            // A controller's listener is open before the metadata are loaded: there may be ACLs that are not known yet.
+            // Deny all but super users until the metadata is loaded: a controller listener opens before the ACLs are known.
             return false;
         }
         let rule = node.rules.authorize_protecting(
@@ -238,7 +240,7 @@ impl NodeRules {
         let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
         let Some((count, refusal)) = refusals.note(now_ms, denied_access, why) else { return };
         if let Some(unlogged) = self.lines.admit(self.runtime.now()) {
-            // Clients choose the names, so they are written with their control characters escaped.
+            // Escape control characters in the logged names, because clients choose them.
             tracing::warn!(
                 principal = ?client.principal.to_string(),
                 host = client.host,

@@ -43,7 +43,7 @@ pub struct Broker {
     pub producer_ids: ProducerIds,
     /// Groups and committed offsets.
     pub groups: Arc<GroupCoordinators>,
-    /// Transactional ids and their transactions.
+    /// This broker's transaction coordinators.
     pub transactions: Arc<TransactionCoordinators>,
     /// Holds back commits while a backup reads its offsets.
     pub(crate) commit_pause: CommitPause,
@@ -135,7 +135,7 @@ impl Broker {
     pub fn replica(&self, topic: &str, index: i32) -> Result<Arc<Partition>, ErrorCode> {
         match self.partitions.topic(topic) {
             Some(topic) => in_topic(&topic, index),
-            // The topic has no replica on this broker, so the client's metadata is stale.
+            // The topic exists but has no replica on this broker; NOT_LEADER_OR_FOLLOWER makes the client refresh its metadata.
             None if self.image().topics.by_name(topic).is_some() => Err(ErrorCode::NotLeaderOrFollower),
             None => Err(ErrorCode::UnknownTopicOrPartition),
         }
@@ -165,7 +165,8 @@ impl Broker {
 fn in_topic(topic: &TopicPartitions, index: i32) -> Result<Arc<Partition>, ErrorCode> {
     let partition = topic.partition(index)?;
     if partition.directory().failure().is_some() {
-        // Report the storage error even if the controller has already revoked the leadership: there may be no other replica.
+        // For a failed log directory, return KAFKA_STORAGE_ERROR even if this broker is no longer the leader, because there may be no
+        // other replica to redirect the client to.
         return Err(ErrorCode::KafkaStorageError);
     }
     Ok(Arc::clone(partition))

@@ -1,7 +1,7 @@
 //! A short pause of transaction commits, during which a backup reads its offsets.
 //!
-//! The pause only makes an interval without commits likely. The backup proves it with DescribeTransactions, so the pause is neither
-//! replicated nor stored.
+//! The pause is best effort, and is neither replicated nor stored. The backup verifies with DescribeTransactions that no transaction
+//! committed while it read its offsets.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -10,7 +10,7 @@ const WINDOW: usize = 512;
 
 /// Starts the futures in order, each without waiting for the ones before it, and returns their outputs in that order.
 ///
-/// A loop over `.await` would wait for one commit after another, where concurrent parts share a commit.
+/// Concurrent items share one log commit, whereas awaiting them in a loop would wait for a separate commit each.
 pub(crate) async fn join_all<F: Future>(futures: impl IntoIterator<Item = F>) -> Vec<F::Output> {
     let mut unstarted = futures.into_iter().fuse();
     let mut running: Vec<(usize, Pin<Box<F>>)> = Vec::new();

@@ -26,7 +26,7 @@ pub(crate) struct ReplicationTraffic {
 pub(crate) struct Direction {
     runtime: Runtime,
     config: Arc<LiveConfig>,
-    /// The total bytes, throttled or not.
+    /// The total replication bytes transferred in this direction, whether throttled or not.
     pub(crate) bytes: Counter,
     throttled: Mutex<CopyRate>,
     rate: fn(&ReplicationQuotaValues) -> i64,

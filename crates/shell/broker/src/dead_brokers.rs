@@ -1,12 +1,12 @@
-//! A controller notices that the process of a broker has ended, long before its session does.
+//! Lets the controller detect a dead broker process long before the broker's session expires.
 //!
 //! The operating system closes a killed process's connections and refuses new ones. So the active controller immediately fences a
 //! broker that has no connection to it and whose listener refuses one. Silence proves nothing: power loss, frozen processes and network
 //! partitions are left to `silent_brokers.rs` and `broker.session.timeout.ms`.
 //!
-//! A false positive loses no records, but moves leaders. Two rules keep it rare. A refusal counts only at an address where this node
-//! has reached the same broker process before; standby controllers check that in advance. And it counts only once: if the process sends
-//! heartbeats again, only its session timeout applies.
+//! Fencing a live broker by mistake loses no records, but moves leaders. Two rules keep that rare. A refused connection counts only at an
+//! address where this node has reached the same broker process before; standby controllers test that in advance. It also counts only once
+//! per process: if heartbeats resume, only the session timeout applies.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -75,7 +75,7 @@ async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>)
         });
         let resigned = statuses.wait_for(|status| !status.is_active);
         match select3(resigned, connections.until((broker, epoch), true), refused).await {
-            // The quorum task has ended. Its last status remains active, so the loop would spin.
+            // Stop watching when the quorum task has ended: its last status remains active, so the loop would spin.
             Either3::First(Err(_)) => return,
             Either3::First(Ok(_)) | Either3::Second(()) => continue,
             Either3::Third(()) => {}
@@ -85,7 +85,7 @@ async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>)
                 return tracing::info!(%broker, epoch, %address, "fenced a broker that refuses connections");
             }
             Ok(false) => return,
-            // The next active controller, possibly this one, probes again.
+            // Fencing failed, so back off. The next active controller, possibly this one, probes the broker again.
             Err(_) => runtime.sleep(Duration::from_millis(PROBE_AGAIN_MS.1)).await,
         }
     }

@@ -42,7 +42,7 @@ struct Rule {
 
 #[derive(Debug)]
 enum Frequency {
-    /// A probability, in millionths.
+    /// The fault is injected with this probability, in parts per million.
     Share(u64),
     /// The number of requests still to be affected.
     Left(AtomicU64),

@@ -67,9 +67,9 @@
 //!
 //! # Acknowledgements, start and stop
 //!
-//! `docs/troubleshoot/recovery.md` says what each `acks` promises. Consumers read up to the high watermark, so in disk mode never a record that a
-//! power loss could take back. A failed sync is never retried: the directory goes offline until a restart, as it does if another program has removed the
-//! file (decision 2).
+//! `docs/troubleshoot/recovery.md` describes the guarantee of each `acks` value. Consumers read up to the high watermark, so with
+//! acknowledgements from disk they never see a record that a power loss could erase. A failed sync is never retried: the log directory
+//! goes offline until a restart, as it does if another program has removed the synced file (decision 2).
 //!
 //! Start: lock and read directories → bind listeners → controller listeners accept → load metadata, until the node leads the quorum or has caught up →
 //! open logs → register and unfence the broker (new leader epochs) → broker listeners accept.

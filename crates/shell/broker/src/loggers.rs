@@ -99,7 +99,7 @@ impl LogLevel {
 pub struct LogLevels {
     /// The level of [`ROOT`].
     pub root: LogLevel,
-    /// The explicitly set levels.
+    /// The explicitly set log levels, by logger name.
     pub own: BTreeMap<String, LogLevel>,
 }
 

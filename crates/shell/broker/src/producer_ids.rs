@@ -1,6 +1,7 @@
 //! Producer ids in blocks of a thousand: the controller hands out a block, the broker hands out its ids.
 //!
-//! An id is given once, across restarts too, because a block is recorded before its first id is given.
+//! A producer id is never issued twice, even across restarts, because its block is recorded in the metadata log before any id from it is
+//! issued.
 
 use std::sync::{Mutex, PoisonError};
 

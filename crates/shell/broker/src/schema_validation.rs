@@ -1,11 +1,11 @@
 //! `headwater.schema.validation`: a topic refuses batches whose records do not fit their registered schemas.
 //!
-//! The broker knows no schema language. The program that starts the node supplies a [`RecordValidator`]; `schemas_follower`
-//! feeds it the schemas topic, and this module runs it on threads of its own, which exist from the first
-//! validated batch on. `api/ordered_appends.rs` keeps the order of a connection's batches meanwhile.
+//! The broker does not parse schemas itself: the program that starts the node supplies a [`RecordValidator`], to which `schemas_follower`
+//! passes the records of the schemas topic. This module runs the validator on dedicated threads, started on first use.
+//! `api/ordered_appends.rs` keeps each connection's batches in order during validation.
 //!
-//! A batch is refused for its schema id only by a validator that has seen all that was committed to the schemas topic
-//! when the batch arrived. While that topic cannot be read, such a batch gets a retriable error.
+//! Before a batch is rejected for an unknown schema id, the validator reads all records that were committed to the schemas topic when the
+//! batch arrived. While that topic cannot be read, such a batch gets a retriable error.
 
 use std::cell::RefCell;
 use std::fmt::Debug;
@@ -21,7 +21,7 @@ use headwater_runtime::sync::{Permit, Permits, mpsc, oneshot};
 use headwater_runtime::{IoPool, Runtime, exempt};
 use headwater_storage::partition::{Partition, Refused};
 
-/// The most bytes of batches that wait for validation. A larger batch counts as this much.
+/// The limit on the total size of batches that wait for schema validation. A single larger batch is counted as exactly this size.
 const MAX_WAITING_BYTES: u64 = 128 << 20;
 /// The minimum size charged for a batch that awaits validation, which bounds the number of waiting batches.
 const MIN_BATCH_BYTES: u64 = 4 << 10;
@@ -38,7 +38,7 @@ const MAX_KEPT_BUFFER_BYTES: usize = 4 << 20;
 
 /// Validates records against the registered schemas. Its functions may run for a long time, and a panic in them does not stop the node.
 pub trait RecordValidator: Debug + Send + Sync {
-    /// The topic in whose partition 0 the schemas are.
+    /// The name of the topic that stores the schemas, in partition 0.
     fn schemas_topic(&self) -> &str;
 
     /// Forgets all records of the schemas topic.
@@ -51,7 +51,7 @@ pub trait RecordValidator: Debug + Send + Sync {
     fn begin<'a>(&'a self, topic: &'a str, strategy: SubjectNameStrategy) -> Box<dyn BatchCheck + 'a>;
 }
 
-/// See [`RecordValidator::begin`].
+/// Validates the records of one batch against their schemas. Created by [`RecordValidator::begin`].
 pub trait BatchCheck {
     /// Validates the next record.
     fn check(&mut self, record: &Record<'_>) -> Result<(), Violation>;
@@ -66,11 +66,11 @@ pub enum Violation {
     Invalid(String),
 }
 
-/// A broker's validation. Without a validator, topics that ask for validation refuse all batches.
+/// A broker's schema validation state. If no validator is installed, topics that enable validation reject all batches.
 #[derive(Default)]
 pub(crate) struct SchemaValidation(OnceLock<Arc<Installed>>);
 
-/// Notified when the schemas topic has been read up to an end offset obtained after the request, or with the error.
+/// A request to read the schemas topic up to its current end offset. The channel receives the result.
 pub(crate) type CatchUp = oneshot::Sender<Result<(), String>>;
 
 pub(crate) struct Installed {
@@ -83,7 +83,7 @@ pub(crate) struct Installed {
     pub(crate) is_loaded: AtomicBool,
 }
 
-/// A batch's place in the queue for validation.
+/// A batch's reservation in the size-limited queue for schema validation.
 pub(crate) struct Admission {
     installed: Arc<Installed>,
     strategy: SubjectNameStrategy,
@@ -93,7 +93,8 @@ pub(crate) struct Admission {
 enum Verdict {
     Valid,
     Refused(Refused),
-    /// The record's schema is not registered. This is final only if the validator has the latest schemas.
+    /// The record's schema is not among the known schemas. The record is rejected only if those are up to date; otherwise it is checked
+    /// again.
     Unregistered(Refused),
 }
 
@@ -132,7 +133,7 @@ impl SchemaValidation {
                 "The topic has headwater.schema.validation=reject, but this build cannot validate records.";
             return Err(refused(ErrorCode::PolicyViolation, message.to_owned()));
         };
-        // The records of the schemas topic have no schemas, and the registry must be able to write them.
+        // Never validate the schemas topic itself: its records have no schemas, and the registry must be able to write them.
         if partition.name.topic == installed.validator.schemas_topic() {
             return Ok(None);
         }
@@ -151,7 +152,7 @@ impl Installed {
 
     async fn catch_up(&self) -> Result<(), Refused> {
         let (reply, outcome) = oneshot::channel();
-        // If the task that reads the schemas topic has ended, the reply channel is dropped.
+        // Ignore a failed send: if the schemas topic reader has ended, the closed reply channel reports the error.
         let _ = self.catch_ups.send(reply).await;
         outcome
             .await
@@ -217,7 +218,8 @@ impl Job {
             if let Some(Verdict::Valid) = verdict {
                 return Verdict::Valid;
             }
-            // A damaged or oversized batch gets the same error as in any other topic.
+            // Run the normal batch validation before reporting a schema error, so that a corrupt or oversized batch gets the same error
+            // as in any other topic.
             let settings = self.partition.settings();
             let rules = settings.rules(&self.partition.name, self.version, self.runtime.wall_clock_ms());
             match (validate_in_place(batch, &rules, scratch), verdict) {
@@ -240,7 +242,7 @@ impl Job {
     }
 }
 
-/// The verdict on a batch, from the outcome for each record. `None` means that a record cannot be read.
+/// Decides whether a batch passes schema validation, from the result for each record. `None` means that a record cannot be decoded.
 fn verdict(
     outcomes: impl Iterator<Item = Option<Result<(), Violation>>>,
     is_late: impl Fn() -> bool,
@@ -256,7 +258,7 @@ fn verdict(
         }
         let must_stop = batch_index % 4 == 3 && is_late();
         if must_stop && errors.is_empty() {
-            // The limit is wall time, which also passes while the broker is paused or throttled.
+            // Return a retriable error, because the time limit can also expire while the broker process is paused or throttled.
             let cause = format!("it took more than {MAX_BATCH_TIME:?}. If this repeats, lower batch.size");
             return Some(Verdict::Refused(retry_later(&cause)));
         }

@@ -14,7 +14,7 @@ use crate::broker::Broker;
 use crate::inter_broker::{InterBrokerSender, InternalConsumer, Leader};
 use crate::schema_validation::{CatchUp, Installed, RecordValidator};
 
-/// How long a deleted schema may still be accepted.
+/// How often the schemas topic is polled, which bounds how long a deleted schema is still accepted.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// The most that a compressed batch of the schemas topic may expand to.
 const MAX_BATCH_BYTES: usize = 64 << 20;
@@ -22,12 +22,13 @@ const MAX_BATCH_BYTES: usize = 64 << 20;
 struct Follower {
     broker: Arc<Broker>,
     installed: Arc<Installed>,
-    /// The topic that the validator's records are from.
+    /// The topic id of the schemas topic that the validator has read, to detect its recreation.
     topic_id: Option<Uuid>,
     next_offset: Offset,
 }
 
-/// Gives the broker its validator. The task is idle until the first validated batch.
+/// Installs the broker's schema validator, and spawns the task that reads the schemas topic. The task is idle until the first batch needs
+/// validation.
 pub(crate) fn spawn(broker: &Arc<Broker>, validator: Arc<dyn RecordValidator>) -> TaskHandle<()> {
     let (installed, requests) = broker.schema_validation.install(validator);
     broker.runtime.spawn_local("schemas follower", run(Arc::clone(broker), installed, requests))
@@ -57,7 +58,7 @@ async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc:
             Err(_) => {}
         }
         for reply in replies.drain(..) {
-            // The requesting client's connection may have closed.
+            // Ignore a failure to send the result: the producer's connection may have closed.
             let _ = reply.send(outcome.clone());
         }
         last_outcome = outcome;

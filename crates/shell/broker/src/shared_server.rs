@@ -1,7 +1,7 @@
 //! The state shared by a node's controller and broker (`kafka.server.SharedServer`). It exists from startup, before the metadata quorum
 //! has a leader.
 //!
-//! It is enough to serve a controller listener, which needs the metadata quorum but no partitions, groups or sessions. Those belong to
+//! This shared state is all that a controller listener needs: the metadata quorum, but no partitions, groups or sessions, which belong to
 //! the [`Broker`](crate::broker::Broker).
 
 use std::collections::BTreeMap;
@@ -59,7 +59,8 @@ impl Limits {
     }
 }
 
-/// The divisor for the request memory reserved for fetches and inter-node traffic, so that they continue while producers fill the rest.
+/// The request memory limit divided by this number is reserved for fetches and inter-node requests, so that they continue when produce
+/// requests exhaust the main pool.
 const RESERVED_SHARE: u64 = 8;
 
 pub struct SharedServer {
@@ -94,7 +95,7 @@ pub struct SharedServer {
 }
 
 impl SharedServer {
-    /// The shared part of a node whose quorum has been started.
+    /// Creates the state that a node's broker and controller roles share. The metadata quorum must already be started.
     #[must_use]
     pub fn new(
         runtime: Runtime,
@@ -153,7 +154,7 @@ impl SharedServer {
         self.takes_operations.load(Ordering::Acquire)
     }
 
-    /// Allows metadata changes, once this node's partitions are reconciled.
+    /// Starts accepting requests that change the metadata. Called once this node's local partitions match the metadata.
     pub fn take_operations(&self) {
         self.takes_operations.store(true, Ordering::Release);
     }
@@ -161,7 +162,7 @@ impl SharedServer {
     /// The memory pool that a request with this API key is charged to.
     #[must_use]
     pub fn memory_for(&self, key: Option<ApiKey>) -> &MemoryPool {
-        // Only Produce requests carry bulk data.
+        // Charge only Produce requests, which carry bulk data, to the main pool; all others use the reserved pool.
         if key == Some(ApiKey::Produce) { &self.memory } else { &self.memory_reserved }
     }
 

@@ -8,7 +8,8 @@
 //! - the time before a late broker responds to a probe: on a slow disk, it may take seconds to learn of a new controller;
 //! - the time in which most brokers are silent: the controller's own network is then the likely cause.
 //!
-//! As after a detected kill, unclean elections wait for `broker.session.timeout.ms`.
+//! When a broker is fenced for missed heartbeats, unclean leader elections still wait for `broker.session.timeout.ms`, as they do when
+//! its process exit is detected.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -36,7 +37,7 @@ pub(crate) fn feature(config: &NodeConfig) -> Option<Feature> {
     Some(Feature { name: FEATURE.to_owned(), min_supported_version: 0, max_supported_version: timeout_ms })
 }
 
-/// The longest heartbeat interval that the broker's timeout allows.
+/// The longest heartbeat interval that suits the broker's failover timeout; `None` if there is no such timeout.
 pub(crate) fn heartbeat_interval(config: &NodeConfig) -> Option<Duration> {
     config.failover_timeout_ms().map(|timeout_ms| milliseconds(timeout_ms) / HEARTBEATS_PER_TIMEOUT)
 }
@@ -45,7 +46,8 @@ fn milliseconds(level: i16) -> Duration {
     Duration::from_millis(level.unsigned_abs().into())
 }
 
-/// Runs as long as the node does.
+/// Fences brokers that exceed their failover timeout, for as long as the node runs. Does nothing if `broker.session.timeout.ms` is set
+/// explicitly.
 pub(crate) async fn run(server: Arc<SharedServer>) {
     if server.config.file().is_set("broker.session.timeout.ms") {
         return;
@@ -71,7 +73,7 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
         } else if let Some((broker, timeout)) =
             watched(&server, &image).find(|(it, _)| Some(it.id) == former_leader)
         {
-            // The former leader's timeout runs during the election, which can take several rounds.
+            // Keep counting the former quorum leader's time without heartbeats during the election, which can take several rounds.
             advance(&server, broker, timeout);
         } else {
             server.heartbeat_ages.reset();

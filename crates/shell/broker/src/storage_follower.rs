@@ -1,4 +1,4 @@
-//! The node's configuration and its replicas follow the metadata.
+//! Applies metadata changes to the node's dynamic configuration and its local replicas.
 
 use std::sync::Arc;
 

@@ -22,7 +22,7 @@ impl TransactionEnd {
     pub fn batch(&self, wall_ms: i64) -> Vec<u8> {
         let marker = TransactionMarker { commit: self.committed, coordinator_epoch: self.coordinator_epoch };
         let producer = (self.producer_id, self.producer_epoch);
-        // The append assigns the offset and the leader epoch.
+        // Use placeholders for the offset and leader epoch, which the append assigns.
         marker.batch(Offset::ZERO, LeaderEpoch::NONE, producer, wall_ms)
     }
 }

@@ -42,7 +42,7 @@ pub enum ErrorKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ErrorReason {
-    /// A setting that passes its own definition, but that Kafka rejects before it constructs the client.
+    /// A setting has a valid type and range, but fails a further check that Kafka's Java client makes before it is constructed.
     InvalidSetting,
     /// A bootstrap address is not `host:port`.
     InvalidBootstrapAddress,
@@ -50,7 +50,7 @@ pub enum ErrorReason {
     NoNode,
     /// No node was available before the deadline of the call with this name.
     NoNodeForCall(String),
-    /// Every attempt of the call with this name failed.
+    /// A client operation failed on every attempt until its timeout. Holds the operation's name.
     CallTimedOut(String),
     /// The coordinator does not support subscriptions by regular expression.
     PatternUnsupported,
@@ -70,7 +70,7 @@ pub struct Error {
     reason: Option<Arc<ErrorReason>>,
 }
 
-/// The reason only classifies the message, so an error equals one that a program builds from the same kind and message.
+/// Equality ignores the internal `reason`, so that an error equals one that an application builds from the same kind and message.
 impl PartialEq for Error {
     fn eq(&self, other: &Error) -> bool {
         let Error { kind, message, written, is_missing_partition, cause, discontinuity, reason: _ } = self;
@@ -149,7 +149,8 @@ impl Error {
         self
     }
 
-    /// Marks the timeout of a wait for a partition. `last` is the wait's own error, whose cause is the last attempt's.
+    /// Sets the failed metadata wait `last` as the cause of a send timeout. Flags the partition as missing if the final attempt returned
+    /// UNKNOWN_TOPIC_OR_PARTITION.
     pub(crate) fn waiting_for_partition(mut self, last: &Error) -> Error {
         self.is_missing_partition =
             last.cause.as_ref().is_some_and(|cause| cause.is(ErrorCode::UnknownTopicOrPartition));
@@ -191,7 +192,8 @@ impl Error {
         self.kind == ErrorKind::Api(code)
     }
 
-    /// The invalid position that failed a poll, after [`crate::Consumer::report_discontinuities`].
+    /// Details of the invalid consumer position that caused this poll error. Set only if [`crate::Consumer::report_discontinuities`] was
+    /// called.
     #[must_use]
     pub fn discontinuity(&self) -> Option<&Discontinuity> {
         self.discontinuity.as_deref()
@@ -238,8 +240,8 @@ impl Error {
                 ErrorKind::Api(
                     ErrorCode::NotEnoughReplicasAfterAppend
                         | ErrorCode::RequestTimedOut
-                        // A broker returns these if it loses leadership or its disk while an append awaits replication
-                        // (`DelayedProduce.tryComplete`). The same codes can also mean a rejection before the append.
+                        // NOT_LEADER_OR_FOLLOWER and KAFKA_STORAGE_ERROR do not prove a rejection: a broker also returns them if it loses
+                        // leadership or its disk while an append awaits replication (`DelayedProduce.tryComplete`).
                         | ErrorCode::NotLeaderOrFollower
                         | ErrorCode::KafkaStorageError
                         | ErrorCode::UnknownServerError
@@ -256,7 +258,7 @@ impl fmt::Display for Error {
         let (mut said, mut cause) = (&self.message, &self.cause);
         f.write_str(said.trim_end_matches('.'))?;
         while let Some(next) = cause {
-            // Some messages already include their cause.
+            // Skip a cause whose text the previous error message already ends with.
             if !said.ends_with(&next.message) {
                 write!(f, ": {}", next.message.trim_end_matches('.'))?;
             }
@@ -266,7 +268,7 @@ impl fmt::Display for Error {
     }
 }
 
-// Not derived: the source would be the `Arc`, which callers cannot downcast to `Error`.
+// Implemented by hand, because a derived `source` would return the `Arc`, which callers cannot downcast to `Error`.
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         self.cause.as_deref().map(|cause| cause as _)
@@ -310,7 +312,7 @@ pub(crate) fn check(code: i16) -> Result<()> {
     check_with(code, None)
 }
 
-/// As [`check`], with the broker's message.
+/// Converts an error code to a result like [`check`], keeping the broker's error message.
 pub(crate) fn check_with(code: i16, message: Option<&str>) -> Result<()> {
     match ErrorCode::from_code(code) {
         ErrorCode::None => Ok(()),

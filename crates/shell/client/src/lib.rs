@@ -56,7 +56,7 @@
 //!
 //! The crate depends neither on broker internals nor on its callers.
 
-// This crate is a public API.
+// Require documentation on all public items, because applications use this crate.
 #![warn(missing_docs)]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

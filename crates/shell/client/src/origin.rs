@@ -9,13 +9,13 @@ const MAX_SETTING_LENGTH: usize = i16::MAX as usize;
 
 /// The origins of a topic that `headwater restore` or `headwater mirror --exact` has filled. The nearest origin is the first.
 ///
-/// The text form is `ID:END,END,…`, with an end offset for each partition and `;` between origins. A copy that is not promoted yet
-/// has no end offsets.
+/// Serialized as `TOPIC_ID:END,END,…` for each topic that this one was copied from, with one end offset per partition and `;` between
+/// topics. A copy that has not been promoted has no end offsets.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TopicOrigins(Vec<(Uuid, Vec<i64>)>);
 
 impl TopicOrigins {
-    /// The name of the topic setting.
+    /// The topic setting that records which topics this topic was copied from.
     pub const SETTING: &str = "headwater.copy.origin";
 
     /// Parses `headwater.copy.origin`. An invalid value yields no origin topics.
@@ -29,8 +29,8 @@ impl TopicOrigins {
         Self(text.trim().split(';').map(origin).collect::<Option<_>>().unwrap_or_default())
     }
 
-    /// The origins for a new copy of the topic `topic_id`, whose own origins are `self`. Origins beyond the setting's size limit are
-    /// omitted.
+    /// Builds the list of origin topics for a new copy of topic `topic_id`: that topic first, then its own origins (`self`). Origins that
+    /// exceed the size limit of the topic setting are omitted.
     #[must_use]
     pub fn of_copy(&self, topic_id: Uuid, end_offsets: &[i64]) -> Self {
         let earlier = self.0.iter().map(|(id, ends)| {
@@ -55,8 +55,8 @@ impl TopicOrigins {
         self.0.first().map(|(id, _)| *id)
     }
 
-    /// The end offset of the records that a partition copied from the origin `topic_id`. Later offsets do not match the origin's
-    /// records.
+    /// The offset up to which this partition is a copy of the same partition of the topic `topic_id`. Records at later offsets differ
+    /// between the two.
     #[must_use]
     pub fn end_offset(&self, topic_id: Uuid, partition: i32) -> Option<i64> {
         let (_, ends) = self.0.iter().find(|(id, _)| *id == topic_id)?;

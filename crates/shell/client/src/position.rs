@@ -1,5 +1,6 @@
-//! Decides whether a stored position still refers to the same records. An offset alone does not: offsets are used again after a
-//! truncation and in a recreated topic. A position from the origin of an exact copy is valid up to the offset that was copied.
+//! Decides whether a stored consumer position still refers to the same records. An offset alone cannot show this, because offsets are
+//! reused after a truncation or topic recreation. In an offset-preserving copy of a topic, a position from the source topic is valid up
+//! to the offset that was copied.
 
 use std::fmt;
 
@@ -20,7 +21,7 @@ pub struct LogPosition {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DiscontinuityKind {
-    /// The topic has another id. Reading resumes at the start of the new topic.
+    /// The topic id has changed because the topic was recreated. Reading resumes at the start of the new topic.
     TopicRecreated,
     /// Records that were read are no longer in the log, as after an unclean election or a restore. Reading resumes where the logs diverge.
     Truncated,
@@ -30,7 +31,8 @@ pub enum DiscontinuityKind {
     BeyondEnd,
 }
 
-/// A position that is no longer valid. `Display` gives a sentence with the partition and the affected offsets.
+/// A consumer position that no longer matches the partition's log, with the cause and where to resume. `Display` names the partition and
+/// the affected offsets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Discontinuity {
@@ -49,7 +51,7 @@ pub struct Discontinuity {
 pub enum PositionCheck {
     /// Reading can continue at this position, which has the topic's current id.
     Valid(LogPosition),
-    /// Reading cannot continue.
+    /// The consumer's position is no longer valid in the log, so reading cannot continue from it.
     Invalid(Discontinuity),
 }
 
@@ -61,11 +63,12 @@ pub(crate) struct LogBounds {
     pub(crate) end_offset: i64,
     /// The log's last epoch up to the position's, and the end offset of that epoch (KIP-320).
     pub(crate) epoch_end: Option<(i32, i64)>,
-    /// The end of the copied offsets, if the log is an exact copy of the position's topic.
+    /// If this log is an offset-preserving copy of the topic that the consumer's position came from: the offset up to which records were
+    /// copied.
     pub(crate) origin_end: Option<i64>,
 }
 
-/// Whether both ids are known and differ.
+/// Whether the stored and current topic ids are both known and differ, as after the topic was recreated.
 pub(crate) fn is_other_topic(stored: Uuid, current: Uuid) -> bool {
     !stored.is_zero() && !current.is_zero() && stored != current
 }
@@ -73,7 +76,7 @@ pub(crate) fn is_other_topic(stored: Uuid, current: Uuid) -> bool {
 impl LogBounds {
     pub(crate) fn check(&self, partition: &TopicPartition, position: LogPosition) -> PositionCheck {
         let start = LogPosition { topic_id: self.topic_id, offset: self.start_offset, leader_epoch: -1 };
-        // The leader epochs of a copy are unrelated to those of its origin.
+        // Ignore leader epochs if this topic is a restored or mirrored copy of the position's topic, because their epochs are unrelated.
         let (leader_epoch, shared_end) = match self.origin_end {
             Some(end) => (-1, Some((-1, end))),
             None => (position.leader_epoch, self.epoch_end),
@@ -134,7 +137,7 @@ mod tests {
     #[test]
     fn a_position_is_valid_only_inside_the_same_log() {
         let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
-        // The topic id and offset of the position, the end of its epoch, and the result.
+        // Each case has the position's topic id and offset, the end offset of its leader epoch, and the expected result.
         for (id, offset, epoch_end, expected) in [
             (7, 10, None, None),
             (0, 50, None, None),

@@ -2,7 +2,7 @@
 //! ([`View`]), what such a view lacks ([`unknown`]), why a partition has no leader, when a log directory needs attention,
 //! which replicas are damaged, the state of tiered replicas, and the text of a node's metrics.
 //!
-//! **It does not know** how its findings are shown, or how the metrics are fetched.
+//! This crate neither displays its findings nor fetches the metrics; its callers do.
 
 mod directory;
 mod integrity;

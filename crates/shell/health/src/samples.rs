@@ -1,4 +1,4 @@
-//! The text of a node's metrics endpoint.
+//! Parses the Prometheus text from a node's metrics endpoint.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! What a [`View`] does not show. Metadata lists a frozen broker as up until its session expires, and omits the topics that the
-//! user may not describe. A check that depends on either has a third result: unknown.
+//! The cluster state that a [`View`] cannot show: metadata lists a frozen broker as up until its session expires, and omits topics that
+//! the user may not describe. An affected health check reports "unknown" instead of passing or failing.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -92,7 +92,7 @@ fn metadata_request<'a>(topics: impl IntoIterator<Item = &'a str>) -> MetadataRe
 
 /// Those of the brokers that do not respond within [`PROBE_TIMEOUT`], in ascending order.
 ///
-/// Call it before other requests. It opens connections to the brokers that respond, which the client then prefers.
+/// Call this probe before other admin requests: it opens connections to the responsive brokers, which the client then prefers.
 pub async fn silent_brokers(admin: &Admin, brokers: &[i32]) -> Vec<i32> {
     let request = metadata_request([]);
     let probes = brokers.iter().map(async |id| {
@@ -130,8 +130,8 @@ pub fn fetches_metadata(quorum: &PartitionData, node: i32) -> bool {
         .any(|it| it.replica_id == node && now_ms.saturating_sub(it.last_fetch_timestamp) < STALE_FETCH_MS)
 }
 
-/// The topics in some log directories that the user may not describe. DescribeLogDirs lists them to a user who has DESCRIBE on the
-/// cluster.
+/// The topics that are stored in `directories` but that the user is not authorized to describe. DescribeLogDirs lists them to any user
+/// with DESCRIBE on the cluster.
 pub async fn hidden_topics(
     admin: &Admin,
     view: &View,
@@ -145,7 +145,8 @@ pub async fn hidden_topics(
     if missing.is_empty() {
         return Ok(Vec::new());
     }
-    // A topic is also missing from the view if it was just created or deleted.
+    // Request the missing topics by name and keep only the unauthorized ones: a topic can also be missing because it was just created or
+    // deleted.
     let described = admin.call(&Target::Any, &metadata_request(missing)).await?.topics.into_iter();
     let denied = described.filter(|topic| topic.error_code == ErrorCode::TopicAuthorizationFailed.code());
     let mut names: Vec<_> = denied.filter_map(|topic| topic.name).collect();

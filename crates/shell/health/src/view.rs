@@ -56,10 +56,10 @@ impl View {
         Ok(view)
     }
 
-    /// The part of the view that a broker can provide without a controller.
+    /// Builds the part of the cluster view that brokers can report without an active controller.
     pub async fn of_brokers(admin: &Admin, metadata: &MetadataResponse) -> Result<Self> {
         let cluster = match admin.describe_cluster(true).await {
-            // Before Kafka 4.0, DescribeCluster cannot list fenced brokers.
+            // Retry without fenced brokers, which DescribeCluster cannot list before Kafka 4.0.
             Err(error) if error.kind() == ErrorKind::UnsupportedVersion => {
                 admin.describe_cluster(false).await?
             }
@@ -85,7 +85,7 @@ impl View {
             }));
         }
         view.partitions.sort_by(|one, other| one.name.cmp(&other.name));
-        // A broker can be unregistered while it has replicas.
+        // Add every broker that has a replica to the node list, because a broker can be unregistered while it still has replicas.
         for replica in view.partitions.iter().flat_map(|it| &it.replicas) {
             view.members.entry(*replica).or_default();
         }

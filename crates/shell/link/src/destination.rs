@@ -13,7 +13,7 @@ pub struct Destination {
     address: HostPort,
     link: Option<Link>,
     failures: u32,
-    /// Before this moment no connection is tried.
+    /// The earliest time of the next connection attempt.
     retry_at: Tick,
     /// The error that closed the last connection.
     last_error: Option<LinkError>,
@@ -44,7 +44,7 @@ impl Destination {
         self.last_error.as_ref().filter(|_| self.link.is_none())
     }
 
-    /// The link that is open or being opened. One that has ended is replaced after `backoff`.
+    /// Returns the connection that is open or being opened. A closed connection is replaced after `backoff`.
     ///
     /// # Errors
     /// The earliest time of the next connection attempt.

@@ -19,7 +19,7 @@ pub enum LinkErrorKind {
     Protocol,
     /// The limit of in-flight requests is reached.
     TooManyInFlight,
-    /// The runtime has ended.
+    /// The runtime has shut down.
     Closed,
 }
 
@@ -39,7 +39,7 @@ pub struct LinkError {
 pub type Result<T> = std::result::Result<T, LinkError>;
 
 impl LinkError {
-    /// A failure before anything was sent.
+    /// Creates an error for a request of which no bytes were sent.
     #[must_use]
     pub fn new(kind: LinkErrorKind, message: impl Into<String>) -> Self {
         Self { kind, message: message.into(), may_have_left: false }

@@ -1,8 +1,8 @@
-//! Cuts a stream of bytes into frames.
+//! Splits a byte stream into length-prefixed frames.
 
 use crate::error::{LinkError, LinkErrorKind, Result};
 
-/// Bytes of the length in front of a frame.
+/// The size of a frame's length prefix, in bytes.
 const PREFIX: usize = 4;
 /// The read size while the frame's size is unknown.
 const SMALL_READ: usize = 16 << 10;
@@ -17,7 +17,7 @@ pub struct Frames {
 }
 
 impl Frames {
-    /// A stream of frames of at most `limit` bytes.
+    /// Creates a decoder for frames of at most `limit` bytes.
     #[must_use]
     pub fn new(limit: usize) -> Frames {
         Frames { buffer: Vec::new(), limit }
@@ -38,7 +38,8 @@ impl Frames {
         Some(u32::from_be_bytes(*prefix) as usize)
     }
 
-    /// Whether the input starts with a TLS alert (type 21, version 3.x). Read as a length, that exceeds any Kafka response.
+    /// Whether the input starts with a TLS alert (type 21, version 3.x). Read as a frame length, those bytes exceed the size of any Kafka
+    /// response.
     #[must_use]
     pub fn is_alert(&self) -> bool {
         self.buffer.starts_with(&[21, 3])

@@ -13,7 +13,7 @@
 //! - Memory grows with the bytes received, not with declared lengths; every queue is bounded.
 //! - [`machine`] and [`frames`] use no sockets, clocks or tasks.
 //!
-//! What it does not know: partition leaders, the meaning of requests, and its callers.
+//! This crate has no knowledge of partition leaders, the meaning of requests, or its callers.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

@@ -33,7 +33,7 @@ pub const NOT_CONNECTED: &str = "not connected";
 pub struct LinkConfig {
     /// `client.id`.
     pub client_id: String,
-    /// Whether to send ApiVersions. Links between replicas do not: they follow `metadata.version`.
+    /// Whether to send ApiVersions. Connections between replicas skip it and derive the API versions from `metadata.version`.
     pub asks_versions: bool,
     /// The limit of in-flight requests; 1 for quorum connections.
     pub max_in_flight: usize,
@@ -41,7 +41,7 @@ pub struct LinkConfig {
     pub request_timeout_ms: u64,
     /// The connection setup timeout, which grows after each failure.
     pub setup_timeout: Backoff,
-    /// After so many milliseconds without a request the connection is closed.
+    /// The idle timeout: the connection is closed after this many milliseconds without a request.
     pub max_idle_ms: Option<u64>,
     /// The maximum response size in bytes.
     pub max_response_bytes: usize,
@@ -99,7 +99,7 @@ struct Inner {
 #[derive(Clone)]
 pub struct Link {
     inner: Rc<Inner>,
-    /// Notifies the task when the last handle is dropped.
+    /// Notifies the connection's background task when the last clone of this `Link` is dropped.
     _guard: Rc<Guard>,
 }
 
@@ -252,7 +252,7 @@ impl Link {
 }
 
 impl Inner {
-    /// The queue for new requests.
+    /// The queue that new requests go to: a holding queue during authentication, otherwise the write queue.
     fn queue(&self) -> &RefCell<VecDeque<Chunk>> {
         if self.machine.borrow().is_logging_in() { &self.held } else { &self.outbox }
     }
@@ -276,7 +276,7 @@ impl Inner {
         self.state.send(LinkState::Closed(error.clone()));
         let mut unsent = std::mem::take(&mut *self.outbox.borrow_mut());
         unsent.append(&mut self.held.borrow_mut());
-        // Any request queued on this connection may have been sent.
+        // Report every pending request as possibly sent, because any of them may have reached the peer.
         let error = &LinkError { may_have_left: true, ..error.clone() };
         unsent.into_iter().for_each(|chunk| chunk.end(Err(error.clone())));
         let waiting = std::mem::take(&mut *self.waiting.borrow_mut());

@@ -43,10 +43,10 @@ impl<R: Request> DynRequest for R {
 
 /// The maximum number of in-flight requests on one connection.
 pub const MAX_IN_FLIGHT: usize = 1024;
-/// An encoded request. Each gap's token identifies a buffer that the sender holds.
+/// An encoded request frame. Its external buffers stay with the sender; each gap gives the position and the token of one.
 #[derive(Debug)]
 pub struct Outgoing {
-    /// The frame, without the external buffers.
+    /// The encoded request frame, excluding the record batches that are sent from separate buffers.
     pub bytes: Vec<u8>,
     /// The positions at which external buffers are inserted.
     pub gaps: Vec<Gap>,
@@ -57,7 +57,7 @@ pub struct Outgoing {
 pub enum Incoming {
     /// The response to a caller's request.
     Answer {
-        /// The token that the request was given.
+        /// The caller's identifier for the request.
         token: u64,
         /// The API version of the request and the response.
         version: i16,
@@ -98,7 +98,7 @@ pub struct ConnectionMachine {
     session_lifetime_ms: Option<u64>,
 }
 
-/// The tokens reserved for ApiVersions and SASL requests.
+/// The request tokens reserved for the connection's own ApiVersions and SASL requests, which distinguish them from the caller's requests.
 const NEGOTIATION: u64 = u64::MAX;
 const LOGIN: u64 = u64::MAX - 1;
 
@@ -224,7 +224,7 @@ impl ConnectionMachine {
         request: &dyn DynRequest,
         deadline_ms: Option<u64>,
     ) -> Result<Outgoing> {
-        // A pending SASL request does not count towards the limit.
+        // Allow one extra in-flight request during authentication, so that the SASL request does not count towards `max_in_flight`.
         if self.in_flight() >= self.max_in_flight + usize::from(self.is_logging_in()) {
             return Err(LinkError::new(LinkErrorKind::TooManyInFlight, "too many requests are in flight"));
         }
@@ -292,7 +292,7 @@ impl ConnectionMachine {
             header::read_response_header(&mut reader, ApiKey::ApiVersions, version)?;
             ApiVersionsResponse::decode(&mut reader, version)
         };
-        // A broker that does not support the version responds with version 0.
+        // Fall back to decoding version 0, which a broker responds with if it does not support the requested ApiVersions version.
         let response = decode(request.version)
             .or_else(|error| decode(0).map_err(|_| error))
             .map_err(|error| LinkError::new(LinkErrorKind::Protocol, format!("ApiVersions: {error}")))?;

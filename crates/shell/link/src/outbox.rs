@@ -35,10 +35,10 @@ impl Chunk {
         }
     }
 
-    /// Reports the outcome of the write, if the chunk is a marker.
+    /// If this queue entry is a write completion notification (`Chunk::Mark`), sends `outcome` to its waiter.
     pub(crate) fn end(self, outcome: Result<()>) {
         if let Chunk::Mark(sender) = self {
-            // The receiver may have been dropped.
+            // Ignore a send error: the caller may have stopped waiting for the write.
             let _ = sender.send(outcome);
         }
     }
@@ -52,7 +52,7 @@ pub(crate) fn put(queue: &mut VecDeque<Chunk>, outgoing: Outgoing, shared: &[Sha
         let rest = bytes.split_off(gap.at - taken);
         taken = gap.at;
         queue.push_back(Chunk::Owned(std::mem::replace(&mut bytes, rest), 0));
-        // A gap's token is an index into the request's list of external buffers.
+        // Queue the shared buffer that fills this gap in the encoded request. The gap's token is the buffer's index in `shared`.
         queue.push_back(Chunk::Shared(shared[gap.token as usize].clone(), 0));
     }
     queue.push_back(Chunk::Owned(bytes, 0));

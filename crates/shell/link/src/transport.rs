@@ -80,7 +80,7 @@ impl Transport {
         }
     }
 
-    /// Writes a prefix of the concatenated parts. `more` says that more follows at once.
+    /// Writes a prefix of the concatenated `parts`. Set `more` if another write follows immediately (`MSG_MORE`).
     ///
     /// # Errors
     /// `WouldBlock` if the send buffer is full.
@@ -128,7 +128,7 @@ impl Transport {
         Ok(())
     }
 
-    /// Sends a prefix of `len` bytes of the file from `offset` on; the bytes of a plain transport stay in the kernel.
+    /// Sends up to `len` bytes of the file, starting at `offset`. Zero-copy on a plaintext transport.
     ///
     /// # Errors
     /// `WouldBlock` if the send buffer is full.
@@ -196,7 +196,7 @@ impl Transport {
         matches!(self, Self::Plain(_))
     }
 
-    /// Takes the connection off its core, so that another may serve it.
+    /// Deregisters the connection from its core, so that another core can serve it.
     ///
     /// # Errors
     /// Socket errors, and `Unsupported` for an encrypted connection.

@@ -11,8 +11,8 @@ use syn::{Error, FnArg, Ident, ItemFn, Lifetime, Pat, ReturnType, Signature, Typ
 
 /// Runs the body of a non-generic `async fn` as a boxed `dyn Future`, and keeps its signature.
 ///
-/// Each call costs one allocation, so do not use it on a per-record path. The future has only the auto traits that the attribute
-/// names, as in `#[boxed(Send)]`. A function without `self` cannot name `Self`.
+/// Each call of a `#[boxed]` function allocates, so avoid it on per-record paths. The future has only the auto traits that the attribute
+/// names, as in `#[boxed(Send)]`. A function without `self` cannot use `Self`.
 ///
 /// ```
 /// struct Topic(String);
@@ -66,7 +66,8 @@ fn argument_name(input: &FnArg) -> syn::Result<Ident> {
     }
 }
 
-/// A trait object has one lifetime bound, so all elided lifetimes of the signature become `'boxed`.
+/// Builds the signature of the `_boxed` function, which returns a boxed future. All elided lifetimes become `'boxed`, because a trait
+/// object has only one lifetime bound.
 fn boxing_signature(outer: &Signature, bounds: &TokenStream) -> Signature {
     let output = match &outer.output {
         ReturnType::Default => quote!(()),

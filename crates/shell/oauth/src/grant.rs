@@ -1,4 +1,5 @@
-//! The form of a token request (`ClientSecretRequestFormatter`, `ClientAssertionRequestFormatter`, `JwtBearerRequestFormatter`).
+//! Builds the form-encoded body of an OAuth token request (Kafka's `ClientSecretRequestFormatter`, `ClientAssertionRequestFormatter` and
+//! `JwtBearerRequestFormatter`).
 
 use headwater_base::config::oauth::Grant;
 use headwater_login::base64;

@@ -128,7 +128,7 @@ impl Connection {
         }
     }
 
-    /// Waits for more bytes; `UnexpectedEof` when none will come.
+    /// Reads more bytes of the response; fails with `UnexpectedEof` if the server has closed the connection.
     async fn receive(&mut self) -> io::Result<()> {
         match self.transport.read_vec(&mut self.unread, CHUNK_BYTES).await? {
             0 => Err(io::Error::new(ErrorKind::UnexpectedEof, "the response is truncated")),

@@ -107,7 +107,7 @@ impl Key {
             let number = number(name)?;
             Some([vec![0; width.checked_sub(number.len())?], number].concat())
         };
-        // The prefix 4 marks an uncompressed point (SEC 1).
+        // Encode an elliptic-curve public key as an uncompressed SEC 1 point: the byte 4, then x and y.
         let point = |width| Some([vec![4], coordinate("x", width)?, coordinate("y", width)?].concat());
         let curve = text("crv").unwrap_or_default().to_owned();
         let public = match (text("kty")?, curve.as_str()) {

@@ -7,7 +7,7 @@
 //! - Responses are limited to 1 MiB and have a timeout.
 //! - No error has a token or a secret in it.
 //!
-//! What it does not know: listeners, SASL messages, and the required claims (`headwater-security`).
+//! Listeners, SASL messages and the validation of required claims are outside this crate; see `headwater-security`.
 
 mod endpoint;
 mod grant;

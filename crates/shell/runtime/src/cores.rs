@@ -11,12 +11,12 @@ use tokio::runtime::LocalRuntime;
 /// The configuration of the real runtime backend.
 #[derive(Clone, Debug)]
 pub struct RealConfig {
-    /// Threads for connections, each with its own executor. A program that does all of its work where `main` runs needs none.
+    /// The number of threads that serve connections, each with its own executor. May be 0 if all work runs on the thread of `main`.
     pub data_cores: usize,
 }
 
 impl Default for RealConfig {
-    /// As many data cores as the process may use.
+    /// Uses one data core (connection thread) for each CPU that is available to the process.
     fn default() -> RealConfig {
         RealConfig { data_cores: std::thread::available_parallelism().map_or(1, usize::from) }
     }
@@ -60,7 +60,7 @@ impl RealGround {
         std::thread::Builder::new().name(name.to_owned()).spawn(move || {
             match RealGround::start(&config) {
                 Ok(ground) => {
-                    // Sending fails only if the calling thread has exited.
+                    // Report the successful start. A send error is ignored, because it means that the calling thread has exited.
                     let _ = started.send(Ok(()));
                     ground.block_on(main);
                 }
@@ -85,7 +85,7 @@ impl RealGround {
         output.expect("`main` has completed")
     }
 
-    /// Not generic, so that tokio's scheduler is compiled once and not for each caller.
+    /// The non-generic part of `block_on`, so that tokio's scheduler is compiled once and not for each caller.
     fn block_on_dyn(self, main: Pin<&mut dyn Future<Output = ()>>) {
         run_control_core(&self.control, self.shared.clone(), main);
     }
@@ -95,7 +95,7 @@ impl Drop for RealGround {
     fn drop(&mut self) {
         self.shared.stop();
         for thread in self.threads.drain(..) {
-            // A panic in the thread has already been printed.
+            // Ignore the join error, because the thread's panic has already been printed.
             let _ = thread.join();
         }
     }

@@ -6,8 +6,8 @@ use crate::simulated::io_pool::{SimIoPool, completion_delay};
 use crate::sync::{Permits, oneshot};
 use crate::types::Job;
 
-/// A fixed number of named threads that take jobs in FIFO order. Clones share the threads, which end when the last
-/// clone is gone and the queue is done. Simulated: jobs run as events, each after its own delay.
+/// A fixed-size thread pool that runs blocking jobs in FIFO order. Clones share the threads, which exit when the last clone is dropped
+/// and the queue is empty. In the simulation, jobs run as events, each after its own delay.
 #[derive(Clone)]
 pub struct IoPool {
     pub(crate) inner: PoolInner,
@@ -44,7 +44,7 @@ impl IoPool {
         self.push(job);
     }
 
-    /// Waits for a place in the queue (FIFO) and queues a job without waiting for it to run.
+    /// Waits for a free queue slot, in FIFO order, and queues the job without waiting for it to run.
     pub async fn submit(&self, job: Job) {
         let place = self.places.acquire(1).await;
         self.push(Box::new(move || {
@@ -59,10 +59,11 @@ impl IoPool {
         let place = self.places.acquire(1).await;
         self.push(Box::new(move || {
             drop(place);
-            // The caller may have stopped waiting, which is not an error.
+            // Ignore a send error: the caller may have stopped waiting for the job's result.
             let _ = sender.send(work());
         }));
-        // A job is dropped without running only if the simulated node has crashed, which also ends this task.
+        // Wait forever if the job was dropped without running. That happens only when a simulated node crashes, which also ends this
+        // task.
         let Ok(value) = receiver.await else { return std::future::pending().await };
         if let PoolInner::Sim(pool) = &self.inner {
             // Delay the completion, so that the node can crash between the job's effect and its notification.

@@ -5,7 +5,7 @@
 //! - the **simulated** backend ([`sim::Sim`]): any number of nodes on one thread in virtual time, from one seed, with in-memory sockets
 //!   and disks that inject delays, failures and data loss, and a running hash of all events.
 //!
-//! The same broker runs on both through the one handle [`Runtime`].
+//! The same broker code runs on the real and the simulated backend, through the [`Runtime`] handle.
 //!
 //! The crate also has the shared helpers for metrics and logging: [`metrics`], [`LineLimit`].
 //!

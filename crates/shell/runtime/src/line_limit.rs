@@ -39,7 +39,7 @@ impl LineLimit {
     /// If a line may be logged now, returns the number suppressed since the last one.
     pub fn admit(&self, now: Tick) -> Option<u64> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        // A time before the window's start means that the node has restarted.
+        // Also start a new rate-limit window if the clock went backwards, which means that the node has restarted.
         if now.since(state.began) >= WINDOW || now < state.began {
             (state.began, state.logged) = (now, 0);
         }

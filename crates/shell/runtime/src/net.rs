@@ -72,8 +72,6 @@ impl Incoming {
 }
 
 impl Stream {
-    // ---- non-blocking ----
-
     /// Reads the available bytes.
     ///
     /// # Errors
@@ -144,7 +142,7 @@ impl Stream {
         }
     }
 
-    // ---- waiting; all safe to cancel unless they say otherwise ----
+    // The following async methods wait for the socket. They are cancellation-safe unless documented otherwise.
 
     /// Waits until the socket is readable: data, end of stream or an error.
     pub async fn readable(&self) -> io::Result<()> {
@@ -205,7 +203,7 @@ impl Stream {
         self.when_writable(|| self.try_write_vectored(parts, true)).await
     }
 
-    /// As [`Stream::try_send_file`], waiting until some bytes fit.
+    /// Waits until the socket is writable, then sends part of the file range with [`Stream::try_send_file`].
     pub async fn send_file(&self, file: &dyn DiskFile, offset: u64, len: u64) -> io::Result<usize> {
         self.when_writable(|| self.try_send_file(file, offset, len)).await
     }
@@ -220,7 +218,7 @@ impl Stream {
         }
     }
 
-    /// Lets other tasks of the core run now and then, also when this stream is always ready.
+    /// Periodically yields to the core's other tasks, so that a stream that is always ready does not starve them.
     async fn take_turn(&self) {
         match &self.inner {
             StreamInner::Real(_) => tokio::task::consume_budget().await,
@@ -230,7 +228,7 @@ impl Stream {
 
     // ---- addresses, options and shutdown ----
 
-    /// Takes the connection off its core, so that another may open it. What was not read stays in the socket.
+    /// Deregisters the connection from its core, so that another core can open it. Unread data stays in the socket.
     ///
     /// # Errors
     /// Any OS error.

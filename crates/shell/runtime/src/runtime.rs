@@ -132,7 +132,7 @@ impl Runtime {
 
     // ---- tasks ----
 
-    /// Data cores, numbered from 0. The control core, where `main` runs, is one more.
+    /// The number of data cores, which are numbered from 0. The count excludes the control core, where `main` runs.
     pub fn cores(&self) -> usize {
         match &self.ground {
             Backend::Real(shared) => shared.data_cores(),
@@ -172,12 +172,14 @@ impl Runtime {
         handle
     }
 
-    /// As [`Runtime::spawn_local`], without a handle: a little less memory per task.
+    /// Spawns a task on the calling task's core like [`Runtime::spawn_local`], but returns no handle, which saves a little memory per
+    /// task.
     pub fn spawn_detached(&self, name: &'static str, future: impl Future<Output = ()> + 'static) {
         self.spawn_boxed(name, Box::pin(future));
     }
 
-    /// Not generic, so that tokio's task code is compiled once and not for each type of future.
+    /// Spawns a boxed future on the current core. Not generic, so that tokio's task code is compiled once and not for each type of
+    /// future.
     fn spawn_boxed(&self, name: &'static str, future: LocalBoxFuture<'static, ()>) {
         match &self.ground {
             Backend::Real(_) => {
@@ -187,8 +189,8 @@ impl Runtime {
         }
     }
 
-    /// Spawns a task on another core: `make` is sent there and makes the future, which may then be `!Send`. Tasks
-    /// sent from one place to one core start in order.
+    /// Spawns a task on another core. `make` runs on that core and creates the future, which may therefore be `!Send`. Tasks that one
+    /// caller sends to one core start in order.
     pub fn spawn_on<F, Made>(&self, core: usize, name: &'static str, make: F)
     where
         F: FnOnce(Runtime) -> Made + Send + 'static,
@@ -273,7 +275,7 @@ impl Runtime {
         }
     }
 
-    /// Reads a whole file that is not the node's own, such as a certificate: it need not be writable.
+    /// Reads a whole external file, such as a certificate. The file need not be writable.
     ///
     /// # Errors
     /// Any OS error, and `FileTooLarge` beyond `max_bytes`.
@@ -359,8 +361,7 @@ impl Runtime {
         }
     }
 
-    /// Reads only what the page cache holds: `None` when that is not all that was asked for (or all up to the end of
-    /// the file).
+    /// Reads from the page cache without blocking. Returns `None` unless the whole requested range, up to the end of the file, is cached.
     ///
     /// # Errors
     /// Any OS error, with the path.
@@ -384,7 +385,7 @@ impl Runtime {
         }
     }
 
-    /// Starts `threads` threads called `name` for work that blocks, with room for `queue` jobs that wait.
+    /// Starts a pool of `threads` threads named `name` for blocking work, with a queue capacity of `queue` jobs.
     ///
     /// # Errors
     /// If a thread cannot be created.

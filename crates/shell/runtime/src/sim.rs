@@ -44,7 +44,7 @@ use std::sync::Arc;
 use std::task::Waker;
 use std::time::Duration;
 
-/// Polls without any movement of time after which the simulation counts as stuck.
+/// The simulation reports a livelock after this many task polls during which virtual time does not advance.
 const LIVELOCK_POLLS: u64 = 2_000_000;
 
 /// The simulated node on which the test code runs.
@@ -86,7 +86,7 @@ impl Sim {
         sim
     }
 
-    /// Adds a machine with so many data cores; it is off until [`Sim::start`].
+    /// Adds a simulated node with `cores` data cores. It is powered off until [`Sim::start`].
     pub fn add_node(&self, name: &str, cores: usize) -> Node {
         let first_lane = self.inner.shared.ready.add_lanes(cores + 1);
         let mut world = self.inner.shared.world();
@@ -144,7 +144,8 @@ impl Sim {
         self.inner.shared.world().node(node.0).power == Power::Running
     }
 
-    /// The process dies: its tasks are dropped, its sockets reset; what it wrote to its disks stays (page cache).
+    /// Kills the node's process: its tasks are dropped and its sockets are reset. Unsynced writes survive, as they would in the page
+    /// cache.
     pub fn kill(&self, node: Node) {
         self.end(node, Power::ProcessGone);
     }
@@ -158,7 +159,7 @@ impl Sim {
         assert!(node.0 != DRIVER, "the driver does not die");
         let mut world = self.inner.shared.world();
         if world.node(node.0).power != Power::Running {
-            // A machine whose process is gone can still lose its power.
+            // Apply a power loss even if the node's process is no longer running.
             if power == Power::Off {
                 self.lose_power(&mut world, node);
             }
@@ -180,7 +181,8 @@ impl Sim {
         }
         drop(world);
         self.inner.shared.finish_jobs(stopped);
-        // Destructors may call back into the simulation, which now ignores this incarnation of the node.
+        // Drop the node's wakers, jobs and tasks outside the lock, because destructors may call back into the simulation. It ignores
+        // calls from the crashed process.
         drop((wakers, jobs, signal_wakers));
         drop(self.inner.executor.take_tasks(node.0));
         self.set_frozen(node, false);
@@ -293,7 +295,7 @@ impl Sim {
         world.node(node.0).disks.entry(root.as_ref().to_owned()).or_default().clone()
     }
 
-    /// The handle of the test's own node, which never dies.
+    /// The runtime of the simulated node that runs the test code. That node never crashes.
     pub fn driver(&self) -> Runtime {
         let life = self.inner.shared.world().node(DRIVER).life;
         Runtime { ground: Backend::Sim(SimNode { shared: self.inner.shared.clone(), node: DRIVER, life }) }
@@ -304,7 +306,7 @@ impl Sim {
         Duration::from_nanos(self.inner.shared.world().now)
     }
 
-    /// The hash of everything that has happened. Equal seeds and programs give equal hashes.
+    /// The hash of all simulation events so far. The same seed and program give the same hash.
     pub fn trace_hash(&self) -> u64 {
         self.inner.shared.world().trace.hash()
     }
@@ -364,7 +366,7 @@ impl Sim {
         world.now = world.now.max(limit);
     }
 
-    /// Polls one ready task, or else lets the next event happen.
+    /// Polls one ready task or, if none is ready, executes the next scheduled event.
     fn turn(&self, limit: u64, polls: &mut u64) -> Turn {
         let shared = &self.inner.shared;
         if let Some(task) = shared.ready.pop() {

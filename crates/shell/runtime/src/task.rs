@@ -68,7 +68,7 @@ impl<T> std::fmt::Debug for TaskHandle<T> {
     }
 }
 
-/// Wraps a future so that its handle sees the end and can abort it.
+/// Wraps a future, and returns it with a handle that can await its result or abort it.
 pub(crate) fn with_handle<F: Future>(future: F) -> (impl Future<Output = ()>, TaskHandle<F::Output>) {
     let shared = Shared { output: None, ended: false, aborted: false, joiner: None, task: None };
     let shared = Arc::new(Mutex::new(shared));

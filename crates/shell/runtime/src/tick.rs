@@ -1,4 +1,4 @@
-//! Monotonic time as a value.
+//! The runtime's monotonic timestamp type.
 
 use std::ops::{Add, AddAssign, Sub};
 use std::time::Duration;
@@ -8,7 +8,7 @@ use std::time::Duration;
 pub struct Tick(pub u64);
 
 impl Tick {
-    /// The end of time, for "no deadline".
+    /// The largest timestamp, which means "no deadline".
     pub const NEVER: Tick = Tick(u64::MAX);
 
     /// Whole milliseconds since the runtime started.
@@ -16,7 +16,7 @@ impl Tick {
         self.0 / 1_000_000
     }
 
-    /// The time from `earlier` to this, zero when `earlier` is later.
+    /// The time elapsed from `earlier` to `self`; zero if `earlier` is after `self`.
     pub fn since(self, earlier: Tick) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }

@@ -6,7 +6,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-/// The time that [`crate::Runtime::timeout`] allowed is over.
+/// The error that [`crate::Runtime::timeout`] returns when the timeout expires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the time allowed is over")]
 pub struct Elapsed;

@@ -5,7 +5,7 @@ use std::pin::Pin;
 /// A boxed future that stays on its core.
 pub type LocalBoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
-/// A request to the process to end.
+/// An OS signal that asks the process to shut down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signal {
     /// SIGINT.

@@ -49,11 +49,11 @@ pub fn note(disk: &dyn Disk, current: Option<&str>) {
 
 /// Deletes the stored boot ID, so that the next startup trusts no unsynced data.
 pub fn forget(disk: &dyn Disk) {
-    // If even this removal fails, the log directory will not open again either.
+    // Ignore a failure to delete the boot ID file: a disk in that state will not let the log directory open again.
     let _ = disk.remove_file(FILE);
 }
 
-/// The temporary suffix of a name while its directory entry is rewritten.
+/// The suffix that a file or directory has temporarily while it is renamed and renamed back to rewrite its directory entry.
 const RENEWED: &str = ".renewed";
 
 /// Rewrites and syncs the directory entries of all partition directories and their files.
@@ -72,7 +72,8 @@ pub fn renew_names(disk: &dyn Disk) -> io::Result<()> {
     disk.sync_dir("")
 }
 
-/// Rewrites the entries of either all subdirectories or all files in a directory, and returns their paths.
+/// Rewrites the directory entries of all subdirectories (if `folders`) or all files in `folder`, by renaming each to a temporary name and
+/// back. Returns their paths.
 fn renew(disk: &dyn Disk, folder: &str, folders: bool) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in disk.list(folder)?.into_iter().filter(|entry| entry.is_dir == folders) {
@@ -81,7 +82,7 @@ fn renew(disk: &dyn Disk, folder: &str, folders: bool) -> io::Result<Vec<String>
             Some(name) => {
                 disk.rename(&path, name)?;
                 if !folders && disk.exists(&path)? {
-                    // Both names refer to the same file, so the rename did nothing.
+                    // Remove the temporary name. The rename left it in place because both names refer to the same file.
                     disk.remove_file(&path)?;
                 }
                 names.push(name.to_owned());
@@ -133,7 +134,7 @@ mod tests {
                 times: 1,
                 error: io::ErrorKind::Other,
             };
-            // The sync order is: files, partition directory, parent directory.
+            // Let the syncs before the targeted directory's succeed. The order is: files, partition directory, parent directory.
             let after = u64::from(failing.is_empty()) + 1;
             disk.inject(Fault { after, ..sync("") });
             append_and_sync(&mut log, &disk).expect_err("the fault hits");

@@ -26,7 +26,7 @@ pub struct Stopped {
     pub high_watermark: Offset,
 }
 
-/// A log of which checkpoints are written.
+/// A log whose offsets are written to the checkpoint files.
 pub trait CheckpointedLog: Send + Sync {
     /// The log's topic and partition.
     fn name(&self) -> &TopicPartition;
@@ -115,7 +115,7 @@ impl Checkpoints {
         let mut written = self.written();
         let unlisted =
             partitions.iter().filter(|it| it.is_in(self) && !written.high_watermarks.contains_key(it.name()));
-        // On a full disk a partition may be without a directory.
+        // Skip partitions whose directory does not exist, which can happen on a full disk.
         let has_folder =
             |it: &&Arc<L>| it.standing().is_some() && disk.exists(&it.name().to_string()).unwrap_or(false);
         let mut wanted: OffsetsByPartition =
@@ -130,7 +130,8 @@ impl Checkpoints {
         Ok(())
     }
 
-    /// Whether the checkpoints prove that a partition never had a directory here: a [list](Self::list) exists and omits it.
+    /// Whether the checkpoints prove that a partition never had a directory here: the high watermark checkpoint exists (see
+    /// [`Self::list`]), and no checkpoint file has the partition.
     #[must_use]
     pub fn rules_out(&self, disk: &dyn Disk, partition: &TopicPartition) -> bool {
         let mut written = self.written();
@@ -326,11 +327,12 @@ mod tests {
         let written = || Checkpoint::LogStartOffset.read(&disk).expect("a file").0;
         let checkpoints = Checkpoints::default();
         checkpoints.put_start(&disk, &name(0), Offset(5)).expect("written");
-        // A caller's partition list predates a move between log directories.
+        // Partition 0's entry must survive a checkpoint that omits it, as when the caller listed the partitions before it was moved into
+        // this log directory.
         checkpoints.write_stopped(&disk, &BTreeMap::from([(name(1), stood(2))])).expect("written");
         assert_eq!(written(), BTreeMap::from([(name(0), Offset(5)), (name(1), Offset(2))]));
         checkpoints.write_stopped(&disk, &BTreeMap::from([(name(0), stood(7))])).expect("written");
-        // The directory fails during a checkpoint, so none of its partitions reports offsets.
+        // Existing entries must survive a checkpoint in which no partition reports offsets, as when the log directory fails.
         checkpoints.write(&disk, NONE).expect("written");
         assert_eq!(written(), BTreeMap::from([(name(0), Offset(7)), (name(1), Offset(2))]));
         checkpoints.forget(&disk, &BTreeSet::from([name(0)])).expect("written");

@@ -48,7 +48,7 @@ pub enum Urgency {
 /// A partition's state in the committer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncState {
-    /// Everything is durable.
+    /// All appends to the partition are synced to disk.
     Clean,
     /// The partition has unsynced appends, but no request waits for them.
     Lazy,
@@ -56,9 +56,9 @@ pub enum SyncState {
     Queued,
     /// A sync is running and covers all appends.
     Syncing,
-    /// A sync is under way, and something was appended since.
+    /// A sync is running, and records appended since it started need another one.
     SyncingMore {
-        /// The urgency of the next sync.
+        /// The highest urgency among the sync requests that arrived during the running sync.
         urgency: Urgency,
     },
 }
@@ -67,7 +67,7 @@ pub enum SyncState {
 struct Queues {
     urgent: VecDeque<Arc<dyn SyncedLog>>,
     bulk: VecDeque<Arc<dyn SyncedLog>>,
-    /// Whether the bulk queue is served next if both queues have entries.
+    /// Whether the next sync is taken from the bulk queue instead of the urgent queue. The two alternate while both have entries.
     bulk_is_next: bool,
     lazy: Vec<Arc<dyn SyncedLog>>,
     lazy_bytes: u64,
@@ -187,7 +187,8 @@ impl Committer {
         SyncState::Lazy
     }
 
-    /// Moves the lazy logs to the bulk queue. The sync does nothing for those that were synced urgently meanwhile.
+    /// Schedules the logs whose sync was deferred, by moving them from the `lazy` to the `bulk` queue. Logs that were synced meanwhile
+    /// cause no further I/O.
     fn promote(self: &Arc<Self>, queues: &mut Queues) {
         let Queues { lazy, bulk, .. } = queues;
         bulk.extend(lazy.drain(..));

@@ -76,8 +76,8 @@ pub struct RecoveryHints {
     pub clean: bool,
     /// Whether unsynced writes may be missing.
     pub power_lost: bool,
-    /// Whether only Headwater wrote the data after the recovery point. Apache Kafka keeps appending after a gap that a power loss left
-    /// between two segments.
+    /// Whether only Headwater wrote the data after the recovery point. Recovery must know, because Apache Kafka keeps appending after a
+    /// gap that a power loss left between two segments.
     pub own: bool,
     /// All data below this offset is durable and complete.
     pub recovery_point: Offset,
@@ -122,7 +122,7 @@ struct Directory {
     recovery_points: OffsetsByPartition,
     log_starts: OffsetsByPartition,
     high_watermarks: OffsetsByPartition,
-    /// Partitions that have a directory here and have not been opened yet.
+    /// The partitions found in this log directory at startup whose logs have not been opened yet.
     unclaimed: Mutex<BTreeSet<TopicPartition>>,
     /// Directories of future replicas, which were being moved here.
     futures: Mutex<Vec<(String, TopicPartition)>>,
@@ -222,7 +222,7 @@ impl DataDirectories {
         self.directories.iter().find(of_metadata).is_none_or(|directory| directory.power_lost)
     }
 
-    /// The directories for partitions.
+    /// The log directories that hold partitions (`log.dirs`).
     pub fn all(&self) -> impl Iterator<Item = &Arc<LogDirectory>> {
         self.directories.iter().map(|directory| &directory.shared)
     }
@@ -233,7 +233,7 @@ impl DataDirectories {
         &self.unreadable
     }
 
-    /// The directories for partitions and that of the metadata log, each once.
+    /// All log directories, including the metadata log's, without duplicates.
     pub fn watched(&self) -> impl Iterator<Item = &Arc<LogDirectory>> {
         let apart = self.all().all(|directory| !Arc::ptr_eq(directory, &self.metadata));
         self.all().chain(apart.then_some(&self.metadata))
@@ -275,7 +275,8 @@ impl DataDirectories {
         self.placing.notify_one();
     }
 
-    /// Waits for unreported directory assignments and takes them. Supports a single waiter.
+    /// Waits for and returns the replicas' log directory assignments that have not been reported to the controller. Supports a single
+    /// waiter.
     pub async fn placed(&self) -> Vec<DirectoryAssignment> {
         loop {
             let placed = std::mem::take(&mut *self.placed.lock().unwrap_or_else(PoisonError::into_inner));
@@ -296,8 +297,8 @@ impl DataDirectories {
     /// one that the metadata assigns, the one that an administrator chose, and the uncordoned one (KIP-1066) with the fewest
     /// partitions, or the first if all are cordoned.
     ///
-    /// `None` if that directory is offline, if all are, or if the records may be in an unreadable directory: an empty log must not
-    /// replace them.
+    /// Returns `None` if the partition's log directory is offline, if all log directories are, or if its records may be in an unreadable
+    /// one, because a new empty log must not replace them.
     #[must_use]
     pub fn place(
         &self,
@@ -306,12 +307,13 @@ impl DataDirectories {
         config: &NodeConfig,
     ) -> Option<(Arc<LogDirectory>, RecoveryHints)> {
         let is_assigned = |it: &&Directory| it.shared.id == assigned;
-        // A kill during a move can leave the partition in two log directories. The assigned copy is then complete; the other stays
-        // unclaimed and is set aside.
+        // Prefer the copy in the assigned log directory. A kill during a move can leave the partition in two directories: the assigned
+        // copy is complete, and the other is later handled as a stray.
         let mut holders = self.directories.iter().filter(|it| it.holds(partition));
         let holder = holders.clone().find(is_assigned).or_else(|| holders.next());
         let has_folder = holder.is_some_and(|it| it.claim(partition));
-        // A log that could not be opened is already claimed, and its assignment may have changed to `LOST`.
+        // Also look for a directory in which the log failed to open earlier: `holds` no longer finds it, and the replica's assignment may
+        // have changed to `LOST`.
         let found = holder
             .or_else(|| self.directories.iter().find(|it| it.shared.has_unopened(partition)))
             .or_else(|| self.directories.iter().find(is_assigned));
@@ -358,7 +360,8 @@ impl DataDirectories {
         found
     }
 
-    /// Takes the partition directories that the metadata did not claim. They can no longer be claimed afterwards.
+    /// Takes the stray partition directories, which match no replica in the metadata. They can no longer be opened as replicas
+    /// afterwards.
     #[must_use]
     pub fn take_unclaimed(&self) -> Vec<(Arc<LogDirectory>, TopicPartition, RecoveryHints)> {
         let mut found = Vec::new();
@@ -395,7 +398,8 @@ impl Directory {
             tracing::info!(dir = %path, "unclean shutdown: logs are recovered from their recovery points");
         }
         if !clean {
-            // After a kill, the entries of partition directories may be only in the page cache, and nothing else would sync them.
+            // Sync the log directory: after a kill, the entries of its partition directories may be only in the page cache, and nothing
+            // else would sync them.
             disk.sync_dir("").map_err(|source| DataError::Io(path.to_owned(), source))?;
         }
         let partitions = folders.partitions.into_iter().map(|(_, name)| name);
@@ -427,10 +431,11 @@ impl Directory {
     /// Marks the directory as in use, so that a kill from now on counts as an unclean shutdown.
     fn begin(&self) -> Result<(), LogError> {
         let disk = &*self.shared.disk;
-        // A clean shutdown leaves no data after the recovery points, so logs written by Apache Kafka can get the `own_logs` marker too.
+        // Write the marker that only Headwater has written after the recovery points. That also holds for Apache Kafka's logs after a
+        // clean shutdown, which leaves no data after them.
         if self.own || self.clean {
             match own_logs::mark(disk) {
-                // The first checkpoint with enough disk space writes the marker.
+                // Ignore a transient error such as a full disk: the first checkpoint with enough space writes the `own_logs` marker.
                 Err(error) if error.is_passing() => {}
                 outcome => outcome?,
             }
@@ -449,7 +454,8 @@ impl Directory {
         self.unclaimed.lock().unwrap_or_else(PoisonError::into_inner).contains(partition)
     }
 
-    /// Claims the partition's directory. Returns false if it does not exist here or is already claimed.
+    /// Marks a partition directory found at startup as in use, so that it is not treated as a stray. Returns false if it does not exist
+    /// here or is already in use.
     fn claim(&self, partition: &TopicPartition) -> bool {
         self.unclaimed.lock().unwrap_or_else(PoisonError::into_inner).remove(partition)
     }
@@ -542,7 +548,7 @@ fn agree(cluster_id: &mut Option<String>, path: &str, meta: &MetaProperties) -> 
 fn offsets(disk: &dyn Disk, path: &str, file: Checkpoint) -> Result<OffsetsByPartition, DataError> {
     let (offsets, damage) = file.read(disk).map_err(|source| DataError::Log(path.to_owned(), source))?;
     if let Some(error) = damage {
-        // Without the checkpoint, logs are recovered from their start, which is slower but safe.
+        // Only warn about a corrupt checkpoint file. Without it, logs are recovered from their start, which is slower but safe.
         tracing::warn!(dir = %path, file = file.file_name(), %error, "ignoring an unreadable checkpoint");
     }
     Ok(offsets)

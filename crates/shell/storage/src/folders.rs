@@ -45,7 +45,7 @@ pub fn delete(runtime: &Runtime, directory: &Arc<LogDirectory>, folder: &str, pa
 /// or the next startup sets it aside.
 pub fn rename(directory: &LogDirectory, folder: &str, partition: &Partition, unique: u128) -> Option<String> {
     match directory.disk.exists(folder) {
-        // The partition has no directory, because nothing was ever written to it.
+        // There is nothing to rename: the partition has no directory, because nothing was ever written to it.
         Ok(false) => return None,
         Ok(true) => {}
         Err(error) => tracing::warn!(%folder, %error, "cannot look for a deleted partition's directory"),
@@ -60,7 +60,7 @@ pub fn rename(directory: &LogDirectory, folder: &str, partition: &Partition, uni
     }
 }
 
-/// Describes [`rename`] and [`settle_names`] in error messages.
+/// The operation name in the error messages of [`rename`] and [`settle_names`].
 const RENAMING: &str = "renaming the directory of a deleted partition";
 
 /// Syncs renamed partition directories; a failure takes the log directory offline. Also returns false if the sync could not be

@@ -1,6 +1,6 @@
 //! Periodic log maintenance: lazy syncs, checkpoints, retention, closing idle files, and producer expiration.
 //!
-//! All of it runs on the directories' background threads, and holds a partition's lock for short moments only.
+//! Log maintenance runs on the log directories' background threads, and holds a partition's lock only briefly.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -111,7 +111,7 @@ pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
         }
     }
     let written = directory.checkpoints.write(&*directory.disk, &partitions).and_then(|()| {
-        // A log that could not be opened has no up-to-date recovery point for its next recovery.
+        // Write the `own_logs` marker only if all logs were opened, because a log that failed to open has no up-to-date recovery point.
         if directory.unopened() == 0 { own_logs::mark(&*directory.disk) } else { Ok(()) }
     });
     if let Err(error) = written {
@@ -207,7 +207,7 @@ async fn close_files(storage: Arc<Storage>) {
         if let Some(unlogged) = lines.admit(storage.runtime.now()) {
             tracing::info!(open, left, most, unlogged, "closed the files of idle logs");
         }
-        // Pause only if most logs are active, because another round would free nothing. Otherwise stay ready: a client that reads
+        // Pause only if most logs are active, because another round would close no files. Otherwise do not wait: a client that reads
         // partitions one after another opens hundreds of files in 100 ms.
         if left > most / 2 {
             storage.runtime.sleep(FILES_REST).await;
@@ -241,7 +241,7 @@ pub(crate) async fn retain(
         for partition in partitions {
             match partition.retain(now_ms) {
                 Ok(mut retired) => all.append(&mut retired),
-                // The next retention check works around the damaged range.
+                // If the error is log corruption, record the damaged range and continue; the next retention check works around it.
                 Err(error) if partition.locate_damage(&error) => {}
                 Err(error) => {
                     shared.checkpoint_failed(&error, "deleting old segments");
@@ -265,7 +265,7 @@ pub fn remove_later(runtime: &Runtime, retired: Retired) {
         let (segments, bytes) = (removal.segments, removal.bytes);
         match directory.background.run(move || removal.remove(&*disk)).await {
             Ok(()) => tracing::info!(dir = %directory.path, segments, bytes, "Deleted segment files"),
-            // The next startup deletes the files.
+            // Only log the failure, because the next startup deletes the remaining segment files.
             Err(error) => {
                 tracing::warn!(dir = %directory.path, %error, "cannot remove the files of old segments")
             }

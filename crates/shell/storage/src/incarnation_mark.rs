@@ -1,12 +1,12 @@
 //! The incarnation mark: a file which states that a broker process has acknowledged only records that are on disk.
 //!
-//! A broker that names its previous epoch at registration claims to have all its records, and stays electable (KIP-966). Apache
-//! Kafka can claim that only after a clean stop. In disk mode it is also true after a kill or a power loss, and this mark is the
-//! evidence: a file in each log directory that names the incarnation of the process.
+//! A broker that sends its previous epoch at registration asserts that it has all its records, and stays eligible for leadership
+//! (KIP-966). Apache Kafka can assert that only after a clean shutdown. If acknowledgements wait for fsync (disk mode), it also holds
+//! after a kill or a power loss. A marker file in each log directory, with the process's incarnation id, records this.
 //!
-//! The mark is written when everything that memory mode may have left in the page cache is synced. It is removed, durably, before
-//! any partition enters memory mode, and when a directory fails. The mark of an earlier process is harmless, because the
-//! controller's registration names another incarnation.
+//! The incarnation marker file is written once all records acknowledged without fsync (memory mode) are synced. It is durably removed
+//! before any partition enters memory mode, and when a directory fails. A file left by an earlier process is harmless, because the
+//! controller's registration has a different incarnation id.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -58,7 +58,7 @@ impl IncarnationMark {
     }
 }
 
-/// Removes the incarnation mark file of a failed log directory, if its disk still allows that.
+/// Removes the file that records the broker's incarnation from a failed log directory, if the disk still allows that.
 pub(crate) fn discard(disk: &dyn Disk) {
     let _ = disk.remove_file(FILE);
 }
@@ -83,7 +83,7 @@ enum Files {
 #[derive(Default)]
 pub(crate) struct IncarnationMarks {
     content: OnceLock<IncarnationMark>,
-    /// How often the node entered and left memory mode: odd while any partition is in it.
+    /// Incremented whenever the node enters or leaves memory mode, so it is odd while any partition acknowledges records without fsync.
     mode_changes: AtomicU64,
     /// The state of the incarnation mark files. Locked while they are changed, and only on background threads.
     files: Mutex<Files>,
@@ -91,12 +91,12 @@ pub(crate) struct IncarnationMarks {
 }
 
 impl IncarnationMarks {
-    /// Whether any partition is in memory mode.
+    /// Whether any partition acknowledges records before they are synced to disk (memory mode).
     pub(crate) fn in_memory_mode(&self) -> bool {
         self.mode_changes.load(Ordering::Acquire) % 2 == 1
     }
 
-    /// Records that no partition is in memory mode any more.
+    /// Records that no partition acknowledges unsynced records (memory mode) any more.
     pub(crate) fn leave_memory_mode(&self) {
         self.mode_changes.fetch_add(1, Ordering::AcqRel);
         self.left_memory_mode.notify_one();
@@ -104,8 +104,9 @@ impl IncarnationMarks {
 }
 
 impl Storage {
-    /// Sets this process's incarnation mark. If the previous process left everything on disk, the mark is written at once, so that a
-    /// crash during registration does not make the broker ineligible for leadership. Otherwise [`maintain`] writes it.
+    /// Sets the contents of this process's incarnation marker files. If the previous process left everything on disk, they are written
+    /// immediately, so that a crash during registration does not make the broker ineligible for leadership. Otherwise [`maintain`] writes
+    /// them.
     pub(crate) async fn begin_incarnation(self: &Arc<Self>, mark: IncarnationMark) {
         self.marks.content.get_or_init(|| mark);
         if mark.previous_epoch >= 0 && !self.marks.in_memory_mode() {
@@ -113,7 +114,8 @@ impl Storage {
         }
     }
 
-    /// Removes the incarnation mark files. No partition may be in memory mode before this has returned.
+    /// Prepares for acknowledging writes from memory, by removing the files that record the broker's incarnation. No partition may
+    /// acknowledge from memory before this returns.
     pub(crate) async fn enter_memory_mode(self: &Arc<Self>) {
         if self.marks.in_memory_mode() {
             return;
@@ -134,8 +136,8 @@ impl Storage {
         self.data.any().background.run(remove_all).await;
     }
 
-    /// Writes the incarnation mark files, unless the node has entered or left memory mode since `mode_changes` was read. Returns false
-    /// if the write must be retried.
+    /// Writes the broker's incarnation to a file in each online log directory, unless the node has switched to or from in-memory
+    /// acknowledgements since `mode_changes` was read. Returns false if the write must be retried.
     async fn write_marks(self: &Arc<Self>, mode_changes: u64) -> bool {
         let storage = Arc::clone(self);
         let write_all = move || {
@@ -168,7 +170,8 @@ impl Storage {
                 return;
             }
             for sync in syncs {
-                // A change of the role ends the wait too, so the next round checks again.
+                // Ignore the result: a leader or follower transition also ends the wait, and the next iteration checks again for unsynced
+                // records.
                 let _ = sync.await;
             }
         }

@@ -24,7 +24,7 @@ pub const SLOW_APPEND_MICROS: u32 = 1_000;
 /// Bytes that an append is expected to copy per microsecond on a busy machine.
 const BYTES_A_MICRO: u64 = 250;
 
-/// The threads of a directory.
+/// The I/O and background thread pools of one log directory.
 pub struct Threads {
     /// The threads for short jobs that requests wait for; see [`LogDirectory::io`].
     pub io: IoPool,
@@ -175,7 +175,8 @@ impl LogDirectory {
     /// after a failed sync.
     pub fn fail(&self, why: &str) {
         if self.failure.set(why.to_owned()).is_ok() {
-            // Data that the kernel considers written may now be lost even without a reboot.
+            // Delete the boot ID and the incarnation marker file, because data that the kernel considers written may now be lost even
+            // without a reboot.
             boot::forget(&*self.disk);
             crate::incarnation_mark::discard(&*self.disk);
             tracing::error!(dir = %self.path, %why, "log directory goes offline");
@@ -200,7 +201,7 @@ impl LogDirectory {
             boot::note(&*self.disk, current);
         }
         if self.failure().is_some() {
-            // The directory may have gone offline concurrently, and tried to delete the boot ID before it was written.
+            // Delete the boot ID again, because a concurrent `fail` may have tried to delete it before it was written.
             boot::forget(&*self.disk);
         }
     }
@@ -236,7 +237,7 @@ impl LogDirectory {
         }
     }
 
-    /// Whether a batch found no space, and the directory has not regained enough since.
+    /// Whether a batch was rejected for lack of disk space, and not enough space has been freed since.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.room.is_full()
@@ -244,11 +245,11 @@ impl LogDirectory {
 
     /// Completes when the directory is full.
     pub async fn filled(&self) {
-        // The sender lives as long as `self`.
+        // The wait cannot fail, because `self` owns the channel's sender.
         let _ = self.filled.subscribe().wait_for(|()| self.is_full()).await;
     }
 
-    /// Ends the full state if there is space again. Runs on an I/O thread.
+    /// Clears the directory's disk-full state if there is free space again. Runs on an I/O thread.
     pub fn check_space(&self) {
         if self.failure().is_none() {
             self.room.recover(&*self.disk, &self.path);
@@ -272,7 +273,7 @@ impl LogDirectory {
         self.append_micros.store(micros, Ordering::Relaxed);
     }
 
-    /// True while appends should not be made on a connection's thread.
+    /// Whether recent appends were so slow that new ones should run on an I/O thread instead of the connection's thread.
     #[must_use]
     pub fn is_slow(&self) -> bool {
         self.append_micros.load(Ordering::Relaxed) > SLOW_APPEND_MICROS

@@ -6,9 +6,9 @@
 //! exchanged  appends are paused, the rest is copied and synced, the future directory gets the partition's name
 //! ```
 //!
-//! A kill leaves either the old directory and a future one, and copying resumes at the next startup, or two directories with the
-//! partition's name, and the assigned one is used. Records that only the copy still has are truncated by leader epoch. After a power
-//! loss, copying starts over.
+//! If the process is killed during a replica move, there are two cases. If the old and the future directory remain, copying resumes at
+//! the next startup. If two directories have the partition's name, the one assigned by the controller is used. Records that exist only in
+//! the copy are truncated by leader epoch. After a power loss, copying starts over.
 
 mod copy;
 
@@ -35,13 +35,14 @@ use crate::throttle::Throttle;
 
 /// The polling interval while waiting for appends or syncs to finish.
 const REST: Duration = Duration::from_millis(1);
-/// Number of polls before the switch to the future replica is postponed.
+/// How many times a log directory move checks whether the partition has become idle, before it postpones the switch to the future
+/// replica.
 const REST_LOOKS: usize = 5_000;
 /// Delay before a failed switch to the future replica is retried.
 const RETRY: Duration = Duration::from_secs(1);
-/// `partition.metadata` is not longer than this.
+/// The maximum size of a `partition.metadata` file, in bytes.
 const MAX_TEXT: u64 = 1024;
-/// Describes the operation in error messages.
+/// The text that error messages use for the creation of a future replica's directory.
 const CREATING: &str = "creating the directory of a future replica";
 
 /// A node's replica moves between log directories.
@@ -66,7 +67,7 @@ pub struct Assignment {
 }
 
 impl Assignment {
-    /// Delivers the controller's response. An error cancels the move.
+    /// Delivers the controller's response to a log directory assignment. An error cancels the replica's move to that directory.
     pub fn answer(self, outcome: Result<(), String>) {
         // The send fails if the move was cancelled meanwhile, which is harmless.
         let _ = self.done.send(outcome);
@@ -89,7 +90,8 @@ pub struct Move {
 enum Failure {
     /// The move was cancelled, or the node is shutting down.
     Over,
-    /// The source log cannot be read, or the controller rejected the assignment.
+    /// The move between log directories failed because the source log cannot be read, or because the controller rejected the new
+    /// directory assignment.
     Source(String),
     /// The future replica cannot be written.
     Target(LogError),
@@ -127,7 +129,8 @@ impl Moves {
         }
     }
 
-    /// Waits for assignments that the controller must confirm, and takes them. Supports a single waiter.
+    /// Waits for and returns the new log directory assignments of moving replicas, which the controller must confirm. Supports a single
+    /// waiter.
     pub async fn assignments(&self) -> Vec<Assignment> {
         loop {
             let asked = std::mem::take(&mut *lock(&self.assignments));
@@ -145,7 +148,7 @@ impl Moves {
         match outcome.await {
             Ok(answer) => answer
                 .map_err(|why| Failure::Source(format!("the controller rejected the assignment: {why}"))),
-            // No response arrives during shutdown; the move resumes at the next startup.
+            // The controller's response does not arrive during shutdown, so stop the move; it resumes at the next startup.
             Err(_) => Err(Failure::Over),
         }
     }
@@ -166,7 +169,8 @@ impl Moves {
         self.running().values().cloned().collect()
     }
 
-    /// Stops a move and unregisters it, unless another has replaced it. If this returns true, the caller must clean up.
+    /// Stops a replica move between log directories, and unregisters it unless a newer move of the partition has replaced it. Returns
+    /// true if it was unregistered; the caller must then clean up.
     fn take(&self, moving: &Arc<Move>) -> bool {
         let mut running = self.running();
         let same = running.get(&moving.partition.id).is_some_and(|known| Arc::ptr_eq(known, moving));
@@ -195,7 +199,7 @@ pub async fn alter(
         let turn = storage.moves.altering.acquire(1).await;
         let altered = alter_now(&storage, &partition, &target).await;
         drop(turn);
-        // The caller may have stopped waiting.
+        // Ignore a send error: the caller may have stopped waiting for the result.
         let _ = done.send(altered);
     });
     outcome.await.unwrap_or(Err(ErrorCode::KafkaStorageError))
@@ -254,7 +258,7 @@ fn begin(
     let (of_task, runtime) = (Arc::clone(storage), storage.runtime.clone());
     runtime.spawn_on(runtime.control_core(), "move", move |_| async move {
         if let Some(before) = before {
-            // Two requests raced; the later one wins.
+            // Two requests to move this partition raced: cancel the earlier move.
             before.over.store(true, Ordering::Release);
             discard(&of_task, &before).await;
         }
@@ -265,7 +269,8 @@ fn begin(
 /// Resumes the moves that a shutdown or kill interrupted. After a power loss they start over, because any part of a copy may be
 /// missing, and such gaps cannot be distinguished from compaction gaps.
 ///
-/// Must finish before the boot ID is stored, or the next startup would trust a copy that this one does not.
+/// Must finish before the boot ID is stored. Otherwise the next startup would not detect the power loss, and would trust a future replica
+/// that may be incomplete.
 pub fn resume(storage: &Arc<Storage>) {
     for (directory, folder, name, power_lost) in storage.data.take_futures() {
         let topic_id = topic_of(&directory, &folder);
@@ -311,8 +316,8 @@ fn reopen(storage: &Storage, directory: &LogDirectory, folder: &str, partition: 
     }
 }
 
-/// Renames a future replica's directory and schedules its deletion. On failure returns false, and the log directory is not marked as
-/// recovered.
+/// Renames a future replica's directory and schedules its deletion. On failure, returns false and prevents the log directory from being
+/// marked as clean.
 fn remove_copy(
     storage: &Storage,
     directory: &Arc<LogDirectory>,
@@ -371,7 +376,7 @@ async fn discard(storage: &Storage, moving: &Arc<Move>) {
     let (disk, folder) = (Arc::clone(&moving.target.disk), moving.folder.clone());
     let renamed = names::delete_folder_name(&moving.partition.name, folders::unique(&storage.runtime));
     let remove = move || {
-        // Waits for a step of the copying that is under way.
+        // Close the future replica's log. Taking its lock waits for any running copy step.
         drop(of_job.log().take());
         if !disk.exists(&folder).unwrap_or(false) {
             return Ok(());
@@ -381,7 +386,7 @@ async fn discard(storage: &Storage, moving: &Arc<Move>) {
     if let Err(error) = moving.target.background.run(remove).await {
         moving.target.checkpoint_failed(&error, "removing the directory of a future replica");
     }
-    // Decrement the target's replica count, unless the partition has already switched to it.
+    // Decrement the target log directory's replica count, unless the partition has already moved there.
     if !Arc::ptr_eq(&moving.partition.directory(), &moving.target) {
         moving.target.replica_went();
     }
@@ -412,8 +417,8 @@ async fn run(storage: Arc<Storage>, moving: Arc<Move>) {
     restore_assignment(&storage, &moving.partition).await;
 }
 
-/// Reports a partition's actual directory to the controller after a failed move. The controller may have assigned the target already,
-/// and would then keep the replica as leader when its real directory goes offline. A later move takes over this task.
+/// After a failed move, reports the partition's actual log directory to the controller, retrying until that succeeds or another move
+/// starts. If the controller kept the target directory, it would leave the replica as leader when the actual directory fails.
 async fn restore_assignment(storage: &Storage, partition: &Arc<Partition>) {
     while storage.moves.of(partition).is_none() && !is_reserved(partition.directory().id) {
         match storage
@@ -428,7 +433,7 @@ async fn restore_assignment(storage: &Storage, partition: &Arc<Partition>) {
 }
 
 async fn drive(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<(), Failure> {
-    // A running compaction aborts when it sees the move, and no new one starts during the move.
+    // Wait for any running compaction of the partition to abort. No new one starts during the move.
     while storage.cleaner.is_at(moving.partition.id) && !moving.is_over() {
         storage.runtime.sleep(REST).await;
     }
@@ -504,7 +509,8 @@ async fn exchange(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<Swapped,
         storage.runtime.sleep(REST).await;
     }
     let source = partition.directory();
-    // Appends are paused meanwhile, so this uses the I/O threads and not the background threads.
+    // Switch to the future replica on the I/O threads, not on the background threads that run long jobs, because appends are paused until
+    // it completes.
     let swapped = in_pool(moving, &moving.target.io, copy::finish).await;
     if matches!(swapped, Ok(Swapped::Done)) {
         source.replica_went();

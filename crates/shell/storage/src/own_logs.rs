@@ -1,9 +1,9 @@
-//! The marker that only Headwater has written after the recovery points of a log directory.
+//! A marker file which records that all data after a log directory's recovery points was written by Headwater, not by Apache Kafka.
 //!
-//! Apache Kafka's compaction leaves gaps after its recovery points, which cannot be distinguished from writes lost in a power failure.
-//! Once all logs of a directory are recovered and checkpointed, all such gaps are below the recovery points, and the marker records
-//! that. It is durable before any append that a power loss could drop. It is never removed, because it is needed most after an
-//! interrupted startup, when no boot ID is stored (see `boot.rs`).
+//! Apache Kafka's compaction can leave offset gaps after a recovery point, which look like writes lost in a power failure. The marker
+//! file records that all logs in the directory have been recovered and checkpointed, so such gaps are below the recovery points. The file
+//! is synced before any append that a power loss could drop. It is never removed, because it is needed most after an interrupted startup,
+//! when no boot ID is stored (see `boot.rs`).
 
 use headwater_log::LogError;
 use headwater_log::disk::{Disk, OpenMode};
@@ -29,7 +29,7 @@ pub fn mark(disk: &dyn Disk) -> Result<(), LogError> {
     }
     disk.open(FILE, OpenMode::CreateNew).map_err(failed(FILE))?;
     disk.sync_dir("").map_err(|source| {
-        // Remove the unsynced marker, or the next call would assume that it is durable.
+        // Remove the marker file after the failed sync, or the next call would find it and assume that it is durable.
         let _ = disk.remove_file(FILE);
         failed("")(source)
     })

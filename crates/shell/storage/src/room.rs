@@ -4,8 +4,8 @@
 //! administrator can delete data, and the node then resumes automatically. A free space query costs a microsecond; far from the
 //! reserve, one query covers many appends.
 //!
-//! After a refusal the directory counts as full until it has space for the refused batch and a margin. Its replicas stay out of their
-//! ISRs meanwhile; without the margin they would rejoin and leave with every batch.
+//! After a batch is rejected for lack of space, the log directory counts as full until it has room for that batch plus a margin. Its
+//! replicas stay out of their ISRs meanwhile; without the margin they would rejoin and leave with every batch.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
@@ -17,9 +17,10 @@ pub const RESERVE_BYTES: u64 = 64 << 20;
 pub const RESERVED_SHARE: u64 = 20;
 /// Maximum number of bytes that are appended between two free space checks.
 const LOOK_BYTES: u64 = 16 << 20;
-/// At most the spare space divided by this is appended between two checks, because other directories and programs use it too.
+/// Free disk space is checked again after at most 1/`LOOK_SHARE` of it has been appended, because other log directories and programs may
+/// use it too.
 const LOOK_SHARE: u64 = 8;
-/// The extra free space that ends the full state, capped at the file system's size divided by [`MARGIN_SHARE`].
+/// The extra free space required before a disk stops counting as full, capped at the file system's size divided by [`MARGIN_SHARE`].
 const MARGIN_BYTES: u64 = 64 << 20;
 const MARGIN_SHARE: u64 = 50;
 /// A file that is allocated and removed to test for space: quotas and a lack of inodes do not show in the free bytes.
@@ -48,7 +49,7 @@ impl DiskReserve {
         }
     }
 
-    /// Claims space for `bytes`. Returns false if that would use the reserve.
+    /// Accounts for an append of `bytes`. Returns false if free disk space would fall below the reserve.
     pub fn take(&self, bytes: u64, disk: &dyn Disk, path: &str) -> bool {
         let wanted = i64::try_from(bytes).unwrap_or(i64::MAX);
         if self.left.fetch_sub(wanted, Ordering::Relaxed) >= wanted {
@@ -67,7 +68,7 @@ impl DiskReserve {
         has_room
     }
 
-    /// Notes that a batch found no space. True if the directory did not count as full before.
+    /// Records that a batch was rejected for lack of disk space. Returns true if the directory did not already count as full.
     pub fn refused(&self, bytes: u64) -> bool {
         self.refused_bytes.fetch_max(bytes.max(1), Ordering::Relaxed) == 0
     }
@@ -77,7 +78,7 @@ impl DiskReserve {
         self.refused_bytes.load(Ordering::Relaxed) > 0
     }
 
-    /// Whether less than the margin is free for records.
+    /// Whether the free space outside the disk reserve is below the margin that a full disk must regain.
     pub fn is_low(&self, disk: &dyn Disk) -> bool {
         !self.has_margin_after(0, disk)
     }
@@ -96,7 +97,7 @@ impl DiskReserve {
         let probed = disk
             .open(PROBE_FILE, OpenMode::Create)
             .and_then(|file| file.allocate(refused.max(MIN_PROBE_BYTES)));
-        // If the removal fails, the next probe reuses the file.
+        // Ignore a failure to delete the probe file; the next free space test reuses it.
         let _ = disk.remove_file(PROBE_FILE);
         if probed.is_ok() {
             self.refused_bytes.store(0, Ordering::Relaxed);

@@ -17,7 +17,8 @@ use crate::throttle::Throttle;
 
 /// Bytes that one job of a background thread verifies.
 const STEP_BYTES: u64 = 1 << 20;
-/// A segment counts as at least this many bytes, which bounds the files opened per second.
+/// The minimum number of bytes that each scrubbed segment counts against the scrub's rate limit. This bounds the number of files opened
+/// per second.
 const MIN_SEGMENT_BYTES: u64 = 64 << 10;
 /// Maximum interval between two checks of the scrub settings.
 const SETTINGS_INTERVAL: Duration = Duration::from_secs(30);

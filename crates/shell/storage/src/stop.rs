@@ -20,7 +20,7 @@ const DRAIN_WAIT: Duration = Duration::from_secs(3);
 /// The polling interval while waiting for followers.
 const DRAIN_LOOK: Duration = Duration::from_millis(2);
 
-/// Where the closed logs end, by log directory.
+/// The final offsets of the logs closed at shutdown, by log directory.
 pub struct StoppedLogs(BTreeMap<String, BTreeMap<TopicPartition, Stopped>>);
 
 impl Storage {
@@ -70,14 +70,14 @@ impl Storage {
                 Ok(logs) => {
                     logs.into_iter().for_each(|(partition, outcome)| stopped.add(&partition, outcome))
                 }
-                // The task is cancelled only when the runtime shuts down, which cancels this task too.
+                // Wait forever: a log-closing task is cancelled only when the runtime shuts down, which cancels this task too.
                 Err(_) => std::future::pending().await,
             }
         }
         Ok(stopped)
     }
 
-    /// Marks the directories as stopped cleanly, for a broker with this epoch. Nothing may write to them any more.
+    /// Writes a clean shutdown marker with `broker_epoch` to each online log directory. Nothing may write to the directories afterwards.
     ///
     /// # Errors
     /// I/O errors. The failed directory is left as after a kill; the others are still marked.

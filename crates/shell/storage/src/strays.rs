@@ -42,7 +42,8 @@ pub fn set_aside(storage: &Storage) {
     }
 }
 
-/// Whether a second directory of the partition has no records beyond the current log's end.
+/// Whether a partition's duplicate directory can be treated as the leftover of a move between log directories, because it has no records
+/// beyond the current log's end.
 fn is_left_of_move(
     storage: &Storage,
     partition: &Partition,

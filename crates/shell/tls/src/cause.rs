@@ -76,7 +76,7 @@ pub(crate) fn client_message(error: &Error) -> String {
 /// Describes a handshake failure of a client that has no certificate.
 pub(crate) fn client_message_without_certificate(error: &Error) -> String {
     match error {
-        // Java sends `bad_certificate` for a missing certificate.
+        // Treat `bad_certificate` like `certificate_required`, because a Java server sends it when the client certificate is missing.
         Error::AlertReceived(AlertDescription::CertificateRequired | AlertDescription::BadCertificate) => {
             format!(
                 "the server asks for a certificate: ssl.keystore.location has to name one, with its key ({error})"

@@ -24,9 +24,9 @@ const VERSION: u8 = 0xa0;
 /// The DER tags of UTF8String, PrintableString, T61String, IA5String, GeneralString and BMPString.
 const TEXTS: [u8; 6] = [0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e];
 
-/// Parts of a certificate.
+/// The DER-encoded fields of an X.509 certificate: subject, issuer, public key, signed data and signature.
 pub(crate) struct Certificate<'a> {
-    /// The subject, as the content of a `Name`.
+    /// The certificate's subject: the DER content of its X.509 `Name`.
     pub(crate) subject: &'a [u8],
     /// The issuer, as the content of a `Name`.
     pub(crate) issuer: &'a [u8],
@@ -127,7 +127,7 @@ pub(crate) fn dotted(bytes: &[u8]) -> Option<String> {
             continue;
         }
         if text.is_empty() {
-            // The first two arcs are encoded as one number.
+            // DER encodes the first two components of an object identifier as one number, `40 * first + second`, so split it.
             let first = (number / 40).min(2);
             write!(text, "{first}.{}", number - first * 40).ok()?;
         } else {
@@ -194,7 +194,7 @@ mod tests {
         for (hex, name) in SAID {
             assert_eq!(written(&bytes(hex)).as_deref(), Some(name), "{hex}");
         }
-        // A name whose DER length takes more than one byte.
+        // Also check a distinguished name long enough to need a multi-byte DER length.
         let long = [&bytes("31818d30818a06035504030c8182")[..], &[b'x'; 130]].concat();
         assert_eq!(written(&long), Some(format!("CN={}", "x".repeat(130))));
     }

@@ -121,7 +121,7 @@ impl Connector {
             }
             None => (config.with_no_client_auth(), cause::client_message_without_certificate),
         };
-        // A resumed session would outlive the server's certificate.
+        // Disable TLS session resumption, because a resumed session could outlive the server's certificate.
         config.resumption = Resumption::disabled();
         Self { config: Arc::new(config), told }
     }

@@ -1,4 +1,4 @@
-//! Elements of DER, read and written.
+//! Reads and writes DER (ASN.1) elements.
 
 pub(crate) const INTEGER: u8 = 0x02;
 pub(crate) const BIT_STRING: u8 = 0x03;
@@ -16,7 +16,7 @@ pub(crate) struct Element<'a> {
 }
 
 impl<'a> Element<'a> {
-    /// Takes the next element, which has this tag.
+    /// Consumes the next DER element; `None` if it is malformed or its tag is not `tag`.
     pub(crate) fn read(bytes: &mut &'a [u8], tag: u8) -> Option<Self> {
         Self::read_any(bytes).filter(|element| element.tag == tag)
     }

@@ -63,7 +63,7 @@ impl Identity {
     /// If the store is corrupt, a password is wrong, or a key is missing or unusable.
     pub fn java(store: &[u8], password: &str, key_password: Option<&str>) -> Result<Self, Unusable> {
         let mut entries = store::read(store, Some(password), Some(key_password.unwrap_or(password)))?.keys;
-        // Use the iteration order of Java's hash map of aliases.
+        // Order the key store entries as Java does, by the hash map iteration order of their aliases.
         let names: Vec<String> = entries.iter().map(|entry| entry.alias.clone()).collect();
         let mut order: Vec<&str> = names.iter().map(String::as_str).collect();
         hash_set_order(&mut order);
@@ -187,7 +187,8 @@ pub(crate) fn private_key(pem: &[u8], password: Option<&str>) -> Result<PrivateK
                 .to_owned(),
         ));
     };
-    // Relabel the block so that the PEM parser decodes it; the parser does not inspect the content.
+    // Relabel the `ENCRYPTED PRIVATE KEY` block as `PRIVATE KEY`, so that the PEM parser extracts its bytes for decryption. The parser
+    // does not inspect the content.
     let plain = pem.replace("ENCRYPTED PRIVATE KEY", "PRIVATE KEY");
     let encrypted = PrivateKeyDer::from_pem_slice(plain.as_bytes()).map_err(|_| unreadable())?;
     store::decrypted_key(encrypted.secret_der(), password).map(|key| PrivateKeyDer::Pkcs8(key.into()))

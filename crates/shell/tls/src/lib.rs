@@ -10,7 +10,7 @@
 //! - So has every server, and its certificate matches the requested host name unless the client disables that check.
 //! - No error has a part of a key in it.
 //!
-//! What it does not know: listeners, requests, and how files are read.
+//! Out of scope for this crate: listeners, requests and file access.
 
 mod cause;
 mod certificate;
@@ -120,7 +120,8 @@ impl Acceptor {
             .with_client_cert_verifier(verifier)
             .with_cert_resolver(Arc::new(identity.clone()));
         if verifies_clients {
-            // rustls does not validate the certificate of a resumed session, and each resumption allows another.
+            // Disable session resumption when client certificates are verified: rustls does not revalidate the certificate of a resumed
+            // session, and resumptions can be chained indefinitely.
             config.session_storage = Arc::new(NoServerSessionStorage {});
         }
         Self(Arc::new(config))
@@ -178,7 +179,7 @@ fn in_lines(pem: &[u8]) -> Vec<u8> {
     let text = String::from_utf8_lossy(pem);
     let mut lines = String::with_capacity(text.len() + 64);
     for (index, part) in text.split("-----").enumerate() {
-        // Every second part is a BEGIN or END label.
+        // After splitting at `-----`, the odd parts are the PEM BEGIN and END labels; put each on its own line.
         if index % 2 == 1 {
             lines.extend(["\n-----", part, "-----\n"]);
         } else {

@@ -1,7 +1,7 @@
 //! The signature algorithms that are accepted in certificates and in handshakes.
 //!
-//! They are those of `ring`, plus the combinations of ECDSA that `openssl` and `keytool` produce and `ring` lacks: SHA-224, SHA-512, and
-//! the curve P-521. Certificates may also use RSA-PSS with any salt length.
+//! The accepted algorithms are those of `ring`, plus ECDSA with SHA-224, SHA-512 or the curve P-521, which `openssl` and `keytool`
+//! produce and `ring` lacks. Certificates may also use RSA-PSS with any salt length.
 
 mod pss;
 
@@ -42,7 +42,8 @@ pub(crate) static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorit
         ring::RSA_PKCS1_2048_8192_SHA384_ABSENT_PARAMS,
         ring::RSA_PKCS1_2048_8192_SHA512_ABSENT_PARAMS,
     ],
-    // TLS 1.3 uses the first algorithm of a scheme. In TLS 1.2 a scheme of ECDSA does not fix the curve.
+    // List each ECDSA scheme's own curve first, because TLS 1.3 uses only the first algorithm. The other curves are for TLS 1.2, where
+    // the scheme does not fix the curve.
     mapping: &[
         (
             SignatureScheme::ECDSA_NISTP384_SHA384,
@@ -59,7 +60,8 @@ pub(crate) static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorit
         (SignatureScheme::RSA_PKCS1_SHA512, &[ring::RSA_PKCS1_2048_8192_SHA512]),
         (SignatureScheme::RSA_PKCS1_SHA384, &[ring::RSA_PKCS1_2048_8192_SHA384]),
         (SignatureScheme::RSA_PKCS1_SHA256, &[ring::RSA_PKCS1_2048_8192_SHA256]),
-        // A Java peer presents its certificate only if this list also has the algorithms that signed its chain.
+        // Also advertise P-521 with SHA-512: a Java peer presents its certificate only if the advertised schemes include those that
+        // signed its chain.
         (
             SignatureScheme::ECDSA_NISTP521_SHA512,
             &[
@@ -137,7 +139,8 @@ struct Ecdsa(Curve, Hash);
 const ECDSA_SHA224: AlgorithmIdentifier =
     AlgorithmIdentifier::from_slice(&[0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x01]);
 
-/// The library refuses a hash that is shorter than half of a field element. Leading zeros up to this length do not change its value.
+/// The size of a P-521 field element. Hashes are padded to it with leading zeros, which keeps their value, because the ECDSA library
+/// rejects a hash shorter than half of it.
 const P521_BYTES: usize = 66;
 
 impl SignatureVerificationAlgorithm for Ecdsa {

@@ -73,7 +73,8 @@ impl Encrypted for TlsStream {
         loop {
             match self.connection.reader().read(buffer) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-                // Many clients close the socket without `close_notify`. The framing detects any truncation.
+                // Treat a close without `close_notify` as a normal end of stream, because many clients omit it. Message framing detects
+                // any truncation.
                 Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(0),
                 read => return read,
             }
@@ -102,7 +103,8 @@ impl Encrypted for TlsStream {
 
     fn poll_readable(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         if self.connection.wants_write() && self.owed == 0 {
-            // A handshake message is still unsent, and the peer sends nothing until it has received it.
+            // Also wake when the socket is writable: a handshake message is still unsent, and the peer sends nothing until it has
+            // received it.
             if let Poll::Ready(ready) = self.stream.poll_writable(context) {
                 return Poll::Ready(ready);
             }

@@ -142,7 +142,8 @@ impl Authorities {
 
 /// Whether a trusted certificate may issue others (`PKIXValidator.verifyTrustAnchor`).
 ///
-/// X.509 v1 has no basicConstraints. Unlike in Java it must be self-issued: OpenSSL 3.0 gives clients v1 certificates by default.
+/// An X.509 v1 certificate has no basicConstraints. Unlike in Java, it counts as a CA only if it is self-issued, because OpenSSL 3.0
+/// issues v1 client certificates by default.
 fn is_ca(parsed: &Parsed<'_>) -> bool {
     let certificate = &parsed.x509;
     let signs = || certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|it| it.value.key_cert_sign()));

@@ -34,7 +34,7 @@ pub struct Placed {
     pub value: u64,
 }
 
-/// One thing that a client did.
+/// One client action in a recorded test history, such as a send, poll, seek or offset commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     Send { partition: Partition, value: u64, offset: Option<i64> },
@@ -53,7 +53,7 @@ pub enum Step {
 pub enum EventKind {
     /// An operation begins.
     Begin,
-    /// The open operation adds steps.
+    /// Adds steps to an operation that has begun but not yet completed.
     Add,
     /// The operation succeeded.
     Done,

@@ -45,7 +45,7 @@ pub struct Write {
 pub struct History {
     /// All operations, ordered by start time.
     pub operations: Vec<Operation>,
-    /// The write of each record, by partition and value.
+    /// The operation that wrote each record and the record's offset, by partition and record value.
     pub writes: BTreeMap<Partition, BTreeMap<u64, Write>>,
     /// The values that `read_committed` consumers received, by partition and offset.
     pub read: BTreeMap<Partition, BTreeMap<i64, BTreeSet<u64>>>,

@@ -14,10 +14,10 @@
 //! assert_eq!(found[0].anomaly, "lost-write");
 //! ```
 //!
-//! Invariants: a checker that misses the anomaly in its own example fails the tests and the run. The effects of an unfinished operation
-//! are possible, never certain.
+//! Invariants: each anomaly checker must detect the anomaly in its example history, or the tests and the run fail. An operation without a
+//! recorded result may or may not have taken effect.
 //!
-//! What it does not know: brokers, logs, protocols.
+//! The history checker has no knowledge of brokers, logs or protocols.
 
 pub mod anomalies;
 pub mod format;

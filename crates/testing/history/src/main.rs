@@ -62,7 +62,7 @@ fn check(files: &[&str]) -> Result<(), String> {
     let mut text = String::new();
     for file in files {
         let read = std::fs::read_to_string(file).map_err(|error| format!("{file}: {error}"))?;
-        // A client that was killed may have left half a line.
+        // Drop an incomplete last line, which a killed client may have left.
         text.push_str(&read[..read.rfind('\n').map_or(0, |end| end + 1)]);
     }
     let history = History::parse(&text)?;

@@ -30,7 +30,7 @@ pub struct Attack {
 /// A connection whose frames were slow to complete.
 #[derive(Clone, Copy, Debug)]
 pub struct Slow {
-    /// The round of the first frame. Together with `--seed` it reproduces the frames.
+    /// The sequence number of the connection's first generated frame. Together with `--seed`, it reproduces the frames.
     round: u64,
     begun: Instant,
     took: Duration,
@@ -102,7 +102,7 @@ fn one(
         if took >= SLOW {
             attack.slow.push(Slow { round: first, begun, took });
         }
-        // Either every frame got a response, or the next frame made the broker disconnect.
+        // Count the frames that reached the broker: those with a response, plus the one that made it disconnect, if any.
         let here = (answers + 1).min(FRAMES);
         attack.answers += answers;
         attack.reached += here;
@@ -128,7 +128,7 @@ fn connection(address: &str, corpus: &Corpus, round: &mut u64) -> Result<u64, St
     }
     match stream.write_all(&bytes).and_then(|()| stream.shutdown(Shutdown::Write)) {
         Ok(()) => {}
-        // The broker disconnected before it had read everything.
+        // Ignore the write error if the broker disconnected before reading all frames.
         Err(error) if is_gone(&error) => {}
         Err(error) => return Err(error.to_string()),
     }

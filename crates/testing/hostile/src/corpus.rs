@@ -204,7 +204,7 @@ fn requests() -> Result<BTreeMap<i16, Message>, String> {
     let files = std::fs::read_dir(SPECIFICATION).map_err(|error| format!("{SPECIFICATION}: {error}"))?;
     for file in files.flatten().map(|entry| entry.path()).filter(|path| path.is_file()) {
         let text = std::fs::read_to_string(&file).map_err(|error| error.to_string())?;
-        // The directory also contains the list of error codes.
+        // Skip files that do not parse as messages, such as the list of error codes.
         for message in notation::parse(&text).unwrap_or_default() {
             if let (true, Some(key)) = (message.name.ends_with("Request"), message.key) {
                 found.insert(key, message);

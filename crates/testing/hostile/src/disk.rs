@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 /// Time between two syncs.
 const PAUSE: Duration = Duration::from_millis(20);
-/// Faster syncs are not recorded.
+/// The minimum duration of a disk sync for it to be recorded as a stall.
 const NOTABLE: Duration = Duration::from_millis(50);
 
 /// A thread that appends to a file of its own and syncs it, as brokers do.
@@ -33,7 +33,7 @@ impl Probe {
             let (mut syncs, mut position) = (Vec::new(), 0);
             while !until.load(Ordering::Relaxed) {
                 let begun = Instant::now();
-                // Reporting disk errors is left to the broker.
+                // Ignore disk errors: this probe measures only latency, and the broker reports errors itself.
                 let _ = file.write_all_at(&[0; 128], position).and_then(|()| file.sync_data());
                 position += 128;
                 let took = begun.elapsed();
@@ -54,7 +54,7 @@ impl Probe {
 }
 
 impl Syncs {
-    /// The milliseconds of the given interval that the probe spent in slow syncs.
+    /// The milliseconds of the given interval during which the disk latency probe was blocked in a slow fsync.
     pub fn held_up_ms(&self, begun: Instant, took: Duration) -> f64 {
         let shared = |(from, lasted): &(Instant, Duration)| {
             let end = (*from + *lasted).min(begun + took);

@@ -25,7 +25,7 @@ use crate::wire;
 
 /// The large topic's partition count before and after CreatePartitions.
 const PARTITIONS: [i32; 2] = [6_000, 9_000];
-/// Partitions that one request writes to.
+/// The number of partitions in one heavy Produce request.
 const WRITTEN: i32 = 3_000;
 /// Topics per request.
 const TOPICS: usize = 1_000;
@@ -67,11 +67,11 @@ pub fn run(address: &str, healthy: &Healthy) -> Result<(Longest, usize), String>
         let begun = Instant::now();
         step(address).map_err(|why| format!("{name}: {why}"))?;
         let took = begun.elapsed();
-        // Background work that the step triggered must not slow the client either.
+        // Keep measuring briefly, because background work triggered by the large requests must not slow the healthy client either.
         std::thread::sleep(std::time::Duration::from_millis(300));
         let seen = healthy.take();
         println!("  {name}, {} ms: beside it {seen}", took.as_millis());
-        // Completing no round during a step also counts as an error.
+        // Also count an error if the healthy client completed no produce-and-fetch round during this load step.
         errors += seen.errors + usize::from(seen.rounds == 0);
         if seen.longest().ms() > longest.ms() {
             longest = seen.longest();

@@ -8,10 +8,10 @@
 //! appends and syncs in DIR, on the broker's disk: stalls that it sees while the frames are sent are tolerated in the client's latency.
 //! The output ends with `N passed, N failed`.
 //!
-//! With `--sasl HOST:PORT --tls HOST:PORT --authority PEM [--crowd N] [--linger-s S]`, unauthenticated clients send the frames to two
-//! listeners that require authentication: see [`strangers`].
+//! With `--sasl HOST:PORT --tls HOST:PORT --authority PEM [--crowd N] [--linger-s S]`, unauthenticated clients send the malformed
+//! requests to the broker's SASL and TLS listeners: see [`strangers`].
 //!
-//! What it does not know: how the broker works. It measures from outside: responses, latencies, resident memory.
+//! This tool has no knowledge of broker internals. It observes only responses, latencies and resident memory.
 
 #![allow(clippy::print_stdout)] // the output is the product
 
@@ -51,9 +51,9 @@ const IDLE: usize = 1_000;
 const TRICKLING: usize = 200;
 /// The maximum broker memory per idle connection, in KiB.
 const IDLE_KIB: u64 = 16;
-/// The round latency, in milliseconds, above which the concurrent frames are reported.
+/// If the healthy client's slowest round exceeds this many milliseconds, the malformed frames sent during it are reported.
 const NOTABLE_MS: f64 = 100.0;
-/// How long the healthy client is measured alone.
+/// How long the well-behaved client's baseline latency is measured before any malformed requests are sent.
 const QUIET: Duration = Duration::from_secs(2);
 
 struct Options {
@@ -170,7 +170,7 @@ fn run(options: &Options) -> Result<u64, String> {
     report.result(&name, grown <= options.grown_mib);
     let (longest, errors) = heavy::run(&options.address, &healthy)?;
     report.result(&format!("the healthy client saw {errors} errors beside heavy requests"), errors == 0);
-    // Disk stalls are not tolerated here, because the broker itself causes them.
+    // Make no latency allowance for disk stalls during the large requests, because the broker itself causes those stalls.
     judge_longest(options, &mut report, "beside heavy requests", longest.ms(), 0.0);
     healthy.finish()?;
     println!("{} passed, {} failed", report.passed, report.failed);

@@ -1,4 +1,4 @@
-//! Sockets and frames.
+//! Blocking socket helpers that connect to the broker and exchange Kafka protocol frames.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;

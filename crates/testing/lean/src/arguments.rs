@@ -50,7 +50,7 @@ impl Arguments {
         self.options.get(name).map_or(default, String::as_str)
     }
 
-    /// `--config name=value,name=value`.
+    /// Parses the pairs of the `--config name=value,name=value` option.
     pub fn config(&self) -> Result<Vec<(&str, &str)>, String> {
         let pairs = self.text("config", "").split(',').filter(|pair| !pair.is_empty());
         pairs.map(|pair| pair.split_once('=').ok_or_else(|| format!("--config: {pair}"))).collect()

@@ -13,7 +13,7 @@ pub struct Shape {
     pub size: usize,
     /// The number of distinct keys; 0 for null keys.
     pub keys: u64,
-    /// Values that compress about as log lines do, instead of a row of letters.
+    /// Whether record values are text that compresses about as well as log lines, instead of a plain sequence of letters.
     pub text: bool,
     /// How the records are compressed.
     pub codec: Codec,
@@ -137,7 +137,7 @@ fn letters(size: usize) -> Vec<u8> {
     (0..size).map(|i| b'a' + u8::try_from(i * 7 % 26).expect("below 26")).collect()
 }
 
-/// Something like a line of a service's log: about half of it repeats.
+/// Generates `size` bytes that resemble a service's JSON log; about half of the content is repetitive.
 fn text(size: usize, random: &mut u64) -> Vec<u8> {
     const VERBS: [&str; 8] = ["GET", "PUT", "POST", "HEAD", "LIST", "SCAN", "DROP", "SYNC"];
     let mut line = String::new();
@@ -248,7 +248,7 @@ pub fn walk(bytes: &[u8]) -> (Option<i64>, u64, usize) {
     (next, records, at)
 }
 
-/// The record timestamp. Retention would delete a record with an old one.
+/// The current time in milliseconds, for record timestamps. Retention would delete records with an old timestamp.
 pub fn now_ms() -> i64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     i64::try_from(now.as_millis()).unwrap_or(i64::MAX)

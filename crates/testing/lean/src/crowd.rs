@@ -18,12 +18,12 @@ const STACK: usize = 128 << 10;
 pub enum Protocol {
     /// JoinGroup and SyncGroup; the group leader assigns.
     Classic,
-    /// KIP-848: heartbeats only. All `partitions` of the topic must be assigned.
+    /// Members use the KIP-848 protocol. The group counts as stable once all `partitions` of the topic are assigned.
     Consumer { partitions: usize },
 }
 
 impl Protocol {
-    /// `--protocol classic|consumer`, with `--partitions`.
+    /// Parses the group protocol from `--protocol classic|consumer`. The consumer protocol also reads `--partitions`.
     pub fn given(given: &Arguments) -> Result<Self, String> {
         match given.text("protocol", "classic") {
             "classic" => Ok(Self::Classic),
@@ -128,7 +128,8 @@ impl GroupMembers {
             }
             let newest = known.generations.values().map(|(generation, _)| *generation).max().unwrap_or(-1);
             let all = known.generations.len() == self.members.len();
-            // The classic protocol assigns all partitions at once; KIP-848 reconciles incrementally.
+            // With KIP-848, also wait until the partitions are spread evenly, because it reconciles incrementally. The classic protocol
+            // assigns all at once.
             let has = || known.generations.values().map(|(_, partitions)| *partitions);
             let shared = match self.protocol {
                 Protocol::Classic => true,

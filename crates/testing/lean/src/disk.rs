@@ -1,8 +1,8 @@
 //! Measures the durable write throughput of an otherwise idle disk: the baseline for workloads that sync.
 //!
-//! A closed-loop client has a bounded number of bytes in flight. So this repeatedly writes `--bytes` with direct I/O into a
-//! preallocated file and syncs, with the bytes split among one, two and four writers. It reports the best of the three, because a
-//! broker could use any of them.
+//! To model a client with a bounded number of bytes in flight, the benchmark repeatedly writes `--bytes` with direct I/O into a
+//! preallocated file and syncs. It splits the bytes among one, two and four writers, and reports the best result, because a broker could
+//! use any of the three.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, IoSlice};

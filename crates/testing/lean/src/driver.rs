@@ -1,7 +1,7 @@
 //! Small requests on many connections from one thread.
 //!
-//! Waking a thread per response costs more than the response itself, and the broker pays for it, because the sender performs the
-//! wakeup. So one thread serves all connections. In an open loop it never sleeps, or every latency would include its wakeup time.
+//! One thread serves all connections, because waking a thread per response would cost the broker, whose send triggers the wakeup, more
+//! than the response itself. At a fixed request rate the thread never sleeps, so that latencies exclude wakeup time.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};

@@ -14,9 +14,10 @@ use crate::wire::{Connection, PRODUCE, Request, ResponseReader};
 
 /// The interval between produce attempts for one partition and broker.
 const BETWEEN: Duration = Duration::from_millis(10);
-/// Added to the interval per pending partition, so that thousands of rejections do not overload a broker.
+/// The extra delay between produce attempts for each partition that is still unavailable, so that thousands of rejected requests do not
+/// overload a broker.
 const BETWEEN_EACH: Duration = Duration::from_micros(100);
-/// A cluster that takes longer has failed.
+/// The maximum time to wait for the cluster to accept records; after it, the benchmark fails.
 const LIMIT: Duration = Duration::from_secs(300);
 
 /// Waits until each partition of the topics has accepted a record.
@@ -127,7 +128,7 @@ impl Broker {
         answer.string()?;
         for _ in 0..answer.i32()? {
             let (partition, error) = (answer.i32()?, answer.i16()?);
-            // Base offset, log append time, log start offset.
+            // Skip the base offset, the log append time and the log start offset.
             answer.take(24)?;
             if error == 0 {
                 waiting.remove(&partition);

@@ -11,7 +11,7 @@ const CHUNK: usize = 64 << 20;
 pub struct Feeder(Vec<Vec<u8>>);
 
 impl Feeder {
-    /// Touches memory for `bytes` and a few chunks more.
+    /// Allocates and writes `bytes` of memory plus a few spare chunks, so that its page faults happen before the benchmark.
     pub fn fill(bytes: u64) -> Self {
         let chunks = usize::try_from(bytes).unwrap_or(0) / CHUNK + 3;
         Self((0..chunks).map(|_| vec![1u8; CHUNK]).collect())

@@ -1,8 +1,8 @@
 //! The baseline for broker benchmarks: a server that does only the I/O that every broker must do.
 //!
-//! It reads a request, appends it to a file (Produce) or reads the response bytes from the file (other APIs), and responds, with one
-//! epoll thread per core. It replays responses from a real broker, to which it forwards each kind of request once. So any workload runs
-//! against it unchanged, and measures the cost of socket and file I/O on this machine.
+//! The baseline server reads a request, appends it to a file (Produce) or reads the response bytes from the file (other APIs), and
+//! responds, with one epoll thread per core. It forwards each kind of request to a real broker once, and then replays that response. So
+//! any workload runs against it unchanged, and measures the cost of socket and file I/O on this machine.
 
 use std::fs::File;
 use std::io::{self, Read, Write};

@@ -18,7 +18,7 @@ const LIST_GROUPS: i16 = 16;
 /// Error codes that a member handles.
 pub const REBALANCE_IN_PROGRESS: i16 = 27;
 const MEMBER_ID_REQUIRED: i16 = 79;
-/// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
+/// The retriable coordinator errors: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR.
 const PASSING: [i16; 3] = [14, 15, 16];
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -138,7 +138,7 @@ impl Member {
                     return Ok(Joined { members });
                 }
                 MEMBER_ID_REQUIRED => self.id = id,
-                // UNKNOWN_MEMBER_ID: the member timed out.
+                // UNKNOWN_MEMBER_ID: the session timed out, so rejoin as a new member.
                 25 => self.id.clear(),
                 REBALANCE_IN_PROGRESS => {}
                 code if PASSING.contains(&code) && begun.elapsed() < PATIENCE => thread::sleep(RETRY),
@@ -220,7 +220,7 @@ pub fn describe(connection: &mut Connection, group: &str) -> Result<(String, i32
     Ok((state, answer.i32()?))
 }
 
-/// How many groups there are.
+/// Sends ListGroups and returns the number of groups.
 pub fn list(connection: &mut Connection) -> Result<i32, String> {
     let mut answer = ResponseReader(connection.ask(Request::new(LIST_GROUPS, 2, 0))?);
     answer.i32()?;

@@ -27,7 +27,7 @@ impl Latencies {
         f64::from(sorted.get(sorted.len() / 2).copied().unwrap_or(0))
     }
 
-    /// `p50_us=… p95_us=… p99_us=… p999_us=… max_us=…`
+    /// Formats the latency percentiles as `p50_us=… p95_us=… p99_us=… p999_us=… max_us=…`.
     pub fn line(mut self) -> String {
         self.0.sort_unstable();
         let at = |share: f64| {

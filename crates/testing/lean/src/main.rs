@@ -5,8 +5,8 @@
 //! the *intended* time of sending, so a stalled broker cannot hide its stall). It measures the broker's CPU time around
 //! the run from its process's counters.
 //!
-//! What it does not know: any crate of ours. The few bytes of the protocol that it speaks are written here, so an error
-//! of our codec cannot hide by being on both sides.
+//! The load generator depends on no other Headwater crate. It has its own minimal protocol encoding, so that a codec bug cannot go
+//! unnoticed by being in both client and broker.
 //!
 //! Each command prints one line of `name=value` pairs; `bench/run` makes tables of them.
 #![allow(clippy::print_stdout)] // the output is the product

@@ -1,6 +1,7 @@
 //! A wire-level member of a consumer group (KIP-848): ConsumerGroupHeartbeat 0, ConsumerGroupDescribe 0.
 //!
-//! It behaves like a client without rebalance callbacks: it releases revoked partitions and acknowledges that immediately.
+//! This benchmark member behaves like a client without rebalance callbacks: it releases revoked partitions and acknowledges that
+//! immediately.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -11,7 +12,7 @@ use crate::wire::{Connection, Request, ResponseReader};
 const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
 const CONSUMER_GROUP_DESCRIBE: i16 = 69;
 
-/// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
+/// The retriable coordinator errors: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR.
 const PASSING: [i16; 3] = [14, 15, 16];
 /// UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH: the member must rejoin.
 const FENCED: [i16; 2] = [25, 110];

@@ -5,7 +5,7 @@ const LIGHT: usize = 4 << 10;
 
 /// The requests to send and their pacing.
 pub struct Plan {
-    /// Prepared requests, one partition after the other.
+    /// The pre-encoded Produce requests, cycling through the partitions.
     pub frames: Vec<Vec<u8>>,
     /// The number of brokers. Partition leaders and connections are spread over them round-robin.
     pub brokers: usize,
@@ -19,12 +19,12 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The requests of connection `index`, shared out evenly.
+    /// The number of requests that connection `index` sends, when they are divided evenly among the connections.
     pub fn share(&self, index: usize) -> usize {
         self.requests / self.connections + usize::from(index < self.requests % self.connections)
     }
 
-    /// Request `number` of connection `index`.
+    /// The pre-encoded frame that connection `index` sends as its request `number`.
     pub fn frame(&self, index: usize, number: usize) -> &[u8] {
         &self.frames[(index + number * self.brokers) % self.frames.len()]
     }

@@ -27,7 +27,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     };
     let (plan, batch_bytes) = plan(given, &shape)?;
     let total = (batch_bytes * plan.requests) as u64;
-    // Each broker keeps a replica.
+    // Count the produced bytes once per broker, because each broker stores a replica.
     let copies = plan.brokers as u64;
     let mut feeder = given.has("feed").then(|| Feeder::fill(copies * total));
     let sent = AtomicU64::new(0);
@@ -70,7 +70,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     ))
 }
 
-/// Returns the plan and the size of a batch in bytes.
+/// Builds the Produce requests and their pacing from the arguments. Also returns the size of a batch in bytes.
 fn plan(given: &Arguments, shape: &Shape) -> Result<(Plan, usize), String> {
     let acks = i16::try_from(given.number("acks", -1)?).map_err(|_| "--acks")?;
     let now_ms = batch::now_ms();
@@ -137,6 +137,6 @@ fn take(
 
 /// Reduces the thread's timer slack, so that sleeps overshoot by about 1 µs instead of the default 50 µs.
 pub fn sharp_timers() {
-    // Without this file, send times are only less precise, equally for every broker.
+    // Ignore a failure to set the timer slack: send times are then less precise, but equally so for every broker.
     let _ = fs::write("/proc/thread-self/timerslack_ns", "1");
 }

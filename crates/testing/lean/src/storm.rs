@@ -22,7 +22,7 @@ const EVERY: Duration = Duration::from_millis(5);
 const PATIENCE: Duration = Duration::from_secs(300);
 /// The large group's heartbeat interval: short, so that members notice a rebalance quickly.
 const HEARTBEAT: Duration = Duration::from_millis(1_000);
-/// In-flight commits on the connection that creates the groups.
+/// The number of OffsetCommit requests kept in flight while the benchmark creates its groups by committing offsets.
 const WINDOW: usize = 20;
 
 /// The timeout for loading all groups.
@@ -171,7 +171,7 @@ pub fn listed(given: &Arguments) -> Result<String, String> {
     let mut connection = Connection::open(&given.broker)?;
     let begun = Instant::now();
     loop {
-        // ListGroups fails while an offsets partition is loading.
+        // Retry on errors, because ListGroups fails while a `__consumer_offsets` partition is loading.
         let listed = list(&mut connection);
         if let Ok(count) = &listed
             && usize::try_from(*count).is_ok_and(|count| count >= groups)
@@ -185,7 +185,7 @@ pub fn listed(given: &Arguments) -> Result<String, String> {
     }
 }
 
-/// Each group gets one committed offset.
+/// Creates `count` groups by committing one offset for each.
 fn make_groups(given: &Arguments, count: usize) -> Result<(), String> {
     let name = fresh("many");
     let mut connection = Connection::open(&given.broker)?;

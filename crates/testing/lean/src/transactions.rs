@@ -1,8 +1,8 @@
 //! Small transactions in a closed loop: one record and a commit, by producers with a transactional id each.
 //!
-//! They use transaction protocol version 2 (KIP-890), like the Java client: Produce 12 begins the transaction and EndTxn 5 returns the
-//! next epoch, so each transaction is two requests. The given broker must lead the partitions; a coordinator on another broker gets its
-//! own connection.
+//! The benchmark producers use transaction protocol version 2 (KIP-890), like the Java client: Produce v12 begins the transaction and
+//! EndTxn v5 returns the next epoch, so each transaction is two requests. The given broker must lead the partitions; a coordinator on
+//! another broker gets its own connection.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ const TIMEOUT_MS: i32 = 60_000;
 
 struct Producer {
     connection: Connection,
-    /// Set if the coordinator is a different broker.
+    /// The connection to the transaction coordinator, if that is not the broker that receives the records.
     to_coordinator: Option<Connection>,
     transactional_id: String,
     id: i64,

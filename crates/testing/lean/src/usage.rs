@@ -35,7 +35,7 @@ impl Usage {
         self.begun.elapsed().as_secs_f64()
     }
 
-    /// `seconds=… broker_cpu_s=… own_cpu_s=… other_cpu_s=… steal_s=…`
+    /// Formats the elapsed time and CPU usage as `seconds=… broker_cpu_s=… own_cpu_s=… other_cpu_s=… steal_s=…`.
     pub fn line(&self) -> String {
         let (seconds, (machine, steal)) = (self.seconds(), machine());
         let broker = self.pids.iter().copied().map(process).sum::<f64>() - self.broker;
@@ -53,7 +53,7 @@ fn process(pid: u32) -> f64 {
     let Ok(stat) = fs::read_to_string(format!("/proc/{pid}/stat")) else {
         return 0.0;
     };
-    // The name in parentheses may contain spaces, so count the fields after it.
+    // Split only the part of `/proc/PID/stat` after the parenthesized command name, because that name may contain spaces.
     let fields: Vec<&str> = stat.rsplit(')').next().unwrap_or("").split_whitespace().collect();
     let ticks = |index: usize| fields.get(index).and_then(|field| field.parse::<f64>().ok()).unwrap_or(0.0);
     (ticks(11) + ticks(12)) / TICKS_PER_S

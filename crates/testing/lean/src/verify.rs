@@ -1,7 +1,7 @@
 //! Reads a whole topic and checks it against the producer's acknowledgements. Used by `conformance/scenarios/kills`.
 //!
-//! The values are `NUMBER filler`, and the numbers of a partition were sent in growing order. For each partition there is
-//! a file with a little-endian i64 for each number that was sent: the offset at which it was acknowledged, or −1.
+//! Each record value is a sequence number followed by padding, and the numbers increase within a partition. A file for each partition has
+//! one little-endian i64 per number sent: the acknowledged offset, or −1.
 //!
 //! With `--keys N` the producer is still running, a record's key is its number modulo N, and compaction and retention may have removed
 //! records. After reading everything, the command prints `read` and expects one line `RETAINED WHOLE` per partition on standard input.
@@ -22,14 +22,14 @@ const MAX_BYTES: i32 = 4 << 20;
 /// The records of a partition that compaction or retention may have removed.
 #[derive(Clone, Copy)]
 struct Allowed {
-    /// Retention may have removed lower numbers.
+    /// Retention may have removed the records whose sequence number is below this value.
     retained_from: usize,
-    /// Compaction may have removed lower numbers.
+    /// Compaction may have removed the records whose sequence number is below this value.
     whole_from: usize,
 }
 
 impl Allowed {
-    /// Reads `RETAINED WHOLE`.
+    /// Parses a line with two numbers: `retained_from` and `whole_from`.
     fn parse(line: &str) -> Result<Self, String> {
         let mut numbers = line.split_whitespace().map(str::parse);
         match (numbers.next(), numbers.next(), numbers.next()) {
@@ -41,11 +41,11 @@ impl Allowed {
 
 /// The verification state of one partition.
 struct PartitionVerifier {
-    /// The number of keys, if the topic has compaction or retention and the producer is still running; otherwise 0.
+    /// The number of distinct record keys when verifying a topic with compaction or retention while the producer is running; otherwise 0.
     keys: usize,
-    /// The largest number of each key.
+    /// For each key, the highest record sequence number.
     newest: Vec<i64>,
-    /// The acknowledged offset of each number, or −1.
+    /// The acknowledged offset of each record, indexed by its sequence number; −1 if it was not acknowledged.
     acknowledged: Vec<i64>,
     seen: Vec<bool>,
     /// The last record: offset and number.
@@ -112,7 +112,7 @@ impl PartitionVerifier {
         }
     }
 
-    /// Whether a number may be missing.
+    /// Whether retention or compaction may have removed the record with this sequence number.
     fn may_miss(&self, number: usize, allowed: Allowed) -> bool {
         number < allowed.retained_from
             || (number < allowed.whole_from && self.newest[number % self.keys] > number as i64)
@@ -210,7 +210,7 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
                 Ok(()) => std::thread::sleep(Duration::from_millis(50)),
                 Err(_) => {
                     std::thread::sleep(Duration::from_millis(50));
-                    // The log start offset may have advanced.
+                    // After a fetch error, skip ahead to the log start offset, which may have advanced.
                     read = next.max(earliest(&mut connection, &given.topic, partition).unwrap_or(next));
                 }
             }
@@ -224,7 +224,8 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
 mod tests {
     use super::*;
 
-    /// Counts the violations in `stored`, given that ten numbers were acknowledged at offsets 0 to 9.
+    /// Counts the violations that the verifier finds in the `stored` (offset, record number) pairs, given that ten records were
+    /// acknowledged at offsets 0 to 9.
     fn wrong(stored: &[(i64, i64)]) -> usize {
         let mut judge = PartitionVerifier::of((0..10).collect(), 0);
         for (offset, number) in stored {
@@ -262,7 +263,7 @@ mod tests {
 
     #[test]
     fn retention_and_compaction_may_remove_only_the_allowed_records() {
-        // Ten acknowledged numbers with three keys. Returns whether it is valid that only `left` remain.
+        // Returns whether the verifier accepts a log in which only `left` remain of ten acknowledged records with three keys.
         let fits = |left: &[i64], retained_from, whole_from| {
             let mut judge = PartitionVerifier::of((0..10).collect(), 3);
             for number in left {

@@ -1,7 +1,7 @@
 //! A simulated client's connection: requests are pipelined, and responses are awaited in order.
 //!
-//! In a cluster it opens a socket per broker on demand and routes each request by [`Routes`]. It fails as soon as a partition or
-//! coordinator that it has used changes leader, just as a connection to a single node fails when the node goes down.
+//! In a cluster, the connection opens a socket per broker on demand and routes each request by [`Routes`]. It fails as soon as a
+//! partition or coordinator that it has used changes leader, just as a connection to a single node fails when the node goes down.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -50,7 +50,7 @@ pub struct Client {
 pub struct Connection {
     client: Client,
     streams: BTreeMap<SocketAddr, Stream>,
-    /// Where the last request went.
+    /// The address of the broker that the last request was sent to.
     address: SocketAddr,
     /// The leaders of the partitions that this connection has used.
     leaders: BTreeMap<PartitionId, Leader>,
@@ -138,7 +138,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Routes requests to `destination` until a request implies a different one.
+    /// Directs this connection to the broker that serves `destination`, until a later request needs a different broker.
     ///
     /// # Errors
     /// [`Lost`] if the destination is unreachable or a leader has changed.

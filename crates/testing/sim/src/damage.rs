@@ -55,7 +55,7 @@ fn fill(disk: &MemDisk, path: &str, random: &mut Random) -> std::io::Result<()> 
     let file = disk.open(path, OpenMode::Existing)?;
     let len = file.len()?;
     match random.below(3) {
-        // Use an odd length: an index truncated at an entry boundary is indistinguishable from a valid one.
+        // Truncate to an odd length, so that the damage is detectable: an index truncated at an entry boundary looks valid.
         0 => file.truncate((len / 2) | 1)?,
         kind => {
             let byte = |random: &mut Random| if kind == 1 { 0 } else { random.next_u64() as u8 };

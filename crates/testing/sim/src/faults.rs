@@ -24,14 +24,15 @@ pub enum Termination {
     PowerLossAfterChanges(u64),
     /// The node shuts down gracefully, and may be interrupted while doing so.
     Stop {
-        /// If the node still runs after this delay, it loses power (`true`) or is killed (`false`).
+        /// An optional interruption of the graceful shutdown: if the node is still running after the delay, it loses power (`true`) or is
+        /// killed (`false`).
         interrupted: Option<(Duration, bool)>,
         /// The node loses power after the shutdown.
         then_power_loss: bool,
     },
 }
 
-/// The faults of one seed.
+/// The kinds of faults that one simulation run injects, chosen from its random seed.
 #[derive(Clone, Debug)]
 pub struct Swarm {
     /// The number of incarnations with faults before the final one.
@@ -98,7 +99,7 @@ impl Swarm {
         }
     }
 
-    /// The faults of a seed.
+    /// Randomly selects the kinds of faults to inject in one simulation run.
     #[must_use]
     pub fn roll(random: &mut Random) -> Self {
         let mut swarm = Self {
@@ -221,7 +222,7 @@ pub fn shape(random: &mut Random) -> Shape {
     }
     set("log.cleaner.backoff.ms", (1 + random.below(30)).to_string());
     if random.chance(2) {
-        // A cleaner offset map that fills quickly, and small I/O buffers.
+        // Give the log cleaner an offset map that fills quickly, and small I/O buffers.
         let few = 5 + random.below(40);
         set("log.cleaner.io.buffer.load.factor", format!("0.000{few:03}"));
         set("log.cleaner.io.buffer.size", (1_000 + random.below(20_000)).to_string());
@@ -276,7 +277,7 @@ pub fn keep_less(swarm: &Swarm, random: &mut Random, configs: &mut BTreeMap<Stri
     if compacted {
         set("cleanup.policy", "compact,delete".to_owned());
     }
-    // After a clock jump, all records could expire at once.
+    // Avoid time-based retention if clock jumps are injected, because a jump could expire all records at once.
     let by_time = !swarm.clock_jumps && random.chance(2);
     limit(random, configs, by_time);
 }
@@ -353,7 +354,7 @@ pub fn topic_configs(random: &mut Random) -> BTreeMap<String, String> {
     configs
 }
 
-/// Compacts often, and drops tombstones soon.
+/// Adds random topic settings for frequent compaction and short tombstone retention.
 fn compacted(random: &mut Random, configs: &mut BTreeMap<String, String>) {
     let mut set = |name: &str, value: String| configs.insert(name.to_owned(), value);
     set("cleanup.policy", "compact".to_owned());

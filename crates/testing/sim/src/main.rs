@@ -51,6 +51,6 @@ fn main() -> ExitCode {
 }
 
 fn say(line: &str) {
-    // A closed stdout does not stop the run.
+    // Ignore write errors, so that a closed stdout does not stop the run.
     let _ = writeln!(std::io::stdout(), "{line}");
 }

@@ -158,7 +158,7 @@ impl Routes {
         self.told.borrow().leaders.get(&place).copied()
     }
 
-    /// The partition that a destination depends on, and its leader.
+    /// The partition whose leader must receive a request for `destination`, and that leader.
     pub(crate) fn find(&self, destination: Destination<'_>) -> Option<(PartitionId, Leader)> {
         let topics = &self.told.borrow().topics;
         let of_key = |topic: &str, key: &str| {

@@ -21,7 +21,7 @@ pub struct Totals {
     pub with_remote_reads: u64,
     /// Seeds with violations.
     pub failed: Vec<u64>,
-    /// All counts together.
+    /// The simulation's counters, summed over all seeds.
     pub counts: Counts,
     /// The elapsed wall-clock time.
     pub took: Duration,

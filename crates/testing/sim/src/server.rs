@@ -30,9 +30,9 @@ const CONTROLLER_PORT: u16 = 9093;
 pub struct Roles {
     /// The controllers.
     pub voters: Vec<i32>,
-    /// The brokers; a node may be both.
+    /// The broker ids. A node may be both a broker and a controller.
     pub brokers: Vec<i32>,
-    /// The configuration names the voters (`kraft.version` 0), and not the metadata log.
+    /// Whether the quorum's voters come from the configuration (`kraft.version` 0) instead of the metadata log.
     pub static_voters: bool,
     /// Feature levels other than `group.version` and `transaction.version`.
     pub features: BTreeMap<String, i16>,

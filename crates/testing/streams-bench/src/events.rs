@@ -43,12 +43,12 @@ fn random(number: i64, salt: u64, end: i64) -> i64 {
     ((bits ^ bits >> 31) % end as u64) as i64
 }
 
-/// The kinds are `lines`, `rows`, `auctions`, and `sellers`, which is `auctions` without the bids.
+/// Generates input record `number`. `kind` is `lines`, `rows`, `auctions`, or `sellers`, which is `auctions` without the bids.
 pub fn record(kind: &str, data: &str, number: i64, start_ms: i64, keys: i64) -> Option<Record> {
     let (topic, key, value) = match kind {
         "lines" => ("lines", number.to_string().into_bytes(), line(number)),
         "rows" => {
-            // Each key once, then random ones. The bytes do not compress.
+            // Write each key once, then random keys. The values are incompressible.
             let key = if number < keys { number * 1_000_003 % keys } else { random(number, 0, keys) };
             let words = (0..63).flat_map(|salt| random(number, salt + 1, i64::MAX).to_le_bytes());
             ("rows", key.to_be_bytes().to_vec(), words.take(ROW_BYTES).collect())

@@ -56,7 +56,7 @@ pub async fn wait(servers: &str, application: &str, slack: i64, inputs: &[&str])
     let input_ends = end_offsets(&admin, inputs).await?;
     loop {
         tokio::time::sleep(Duration::from_millis(100)).await;
-        // The request fails while a transaction has offsets pending.
+        // Retry on error, because OffsetFetch fails while a transaction has pending offsets.
         let Ok(committed) = admin.list_group_offsets(application).await else { continue };
         let committed: BTreeMap<_, _> = committed.into_iter().collect();
         let reached = |ends: &BTreeMap<TopicPartition, i64>, slack| {
@@ -66,7 +66,7 @@ pub async fn wait(servers: &str, application: &str, slack: i64, inputs: &[&str])
         if !reached(&input_ends, 0) {
             continue;
         }
-        // The output of committed input has been produced, so end offsets read now include it.
+        // Read the internal topics' end offsets only after all input is committed, so that they include all records produced from it.
         let topics = admin.list_topics().await?;
         let internal = topics.iter().map(|topic| topic.name.as_str()).filter(|name| {
             name.starts_with(&format!("{application}-"))
@@ -79,7 +79,8 @@ pub async fn wait(servers: &str, application: &str, slack: i64, inputs: &[&str])
     }
 }
 
-/// The hash does not depend on the order of a stream's records, or on how often a table's rows were updated.
+/// Reads a topic and hashes its contents. The hash does not depend on the order of a stream's records, or on how often a table's rows
+/// were updated.
 pub async fn digest(servers: &str, topic: &str, is_table: bool) -> Outcome {
     fn hash(value: impl Hash) -> u64 {
         BuildHasherDefault::<DefaultHasher>::default().hash_one(value)

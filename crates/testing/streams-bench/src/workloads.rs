@@ -66,7 +66,7 @@ fn count_words(lines: Stream<'_, String, String>, output: &str) {
         .to(&Topic::new(output, Text, Number));
 }
 
-/// Each update reads and writes a row, and the result shows if one is lost or repeated.
+/// A workload in which each record reads and updates a state store entry. A lost or duplicated update changes the output.
 fn large_state(rows: Stream<'_, i64, Vec<u8>>, output: &str) {
     rows.group_by_key()
         .reduce("state", |row, next| {
@@ -91,7 +91,7 @@ fn prices<'a>(bids: Stream<'a, i64, Bid>, store: &str) -> Table<'a, Windowed<i64
     )
 }
 
-/// NEXMark 3: the sellers in category 10 from three states.
+/// NEXMark query 3: joins auctions in category 10 with their sellers in Oregon, Idaho or California.
 fn local_items<'a>(auctions: Stream<'a, i64, Auction>, persons: Stream<'a, i64, Person>, output: &str) {
     let local = persons
         .filter(|_, person| ["OR", "ID", "CA"].contains(&person.state.as_str()))
@@ -117,7 +117,7 @@ fn new_sellers<'a>(auctions: Stream<'a, i64, Auction>, persons: Stream<'a, i64, 
 
 fn bid_query(bids: Stream<'_, i64, Bid>, name: &str, output: &str) -> Outcome {
     match name {
-        // Currency conversion.
+        // NEXMark 1: converts each bid's price to another currency.
         "q1" => bids
             .map_values(|bid| Bid { price: bid.price * 908 / 1000, ..bid })
             .to(&Topic::new(output, Number, Json)),
@@ -146,7 +146,7 @@ fn bid_query(bids: Stream<'_, i64, Bid>, name: &str, output: &str) -> Outcome {
                 output,
             );
         }
-        // User sessions: the number of bids in each.
+        // NEXMark query 11: counts each bidder's bids per session window.
         "q11" => bids
             .map(|_, bid| (bid.bidder, bid.price))
             .group_by_key()

@@ -1,9 +1,10 @@
-//! Ports for servers that start later, or never.
+//! Reserves loopback ports for tests that start a server later, or that need an address without a listener.
 
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::ops::Range;
 
-/// Below the ephemeral ports, which any outgoing connection can take, and below the ports of the conformance suites.
+/// The port range for tests. It is below the ephemeral ports, which any outgoing connection can take, and below the ports of the
+/// conformance suites.
 const PORTS: Range<u16> = 14_000..18_000;
 
 /// A loopback address without a listener. No other test gets its port until this process exits.
@@ -11,13 +12,13 @@ const PORTS: Range<u16> = 14_000..18_000;
 pub fn unused_address() -> SocketAddr {
     let reserve = |port| {
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        // The UDP port of the same number is the lock between test processes.
+        // Reserve the TCP port against other test processes by holding the UDP port with the same number.
         let lock = UdpSocket::bind(address).ok()?;
         TcpListener::bind(address).ok()?;
         std::mem::forget(lock);
         Some(address)
     };
-    // A node may also use the ports that follow the one that it is given.
+    // Use only every tenth port, because a node may also bind the ports that follow its own.
     PORTS.step_by(10).find_map(reserve).expect("a free port")
 }
 

@@ -21,7 +21,7 @@ pub fn check(path: &Path, format: Format, run: impl FnMut(&str) -> Vec<String>) 
     compare(path, &play(&read(path), format, run));
 }
 
-/// As [`check`] for a recording of another program, which is never rewritten.
+/// Compares the commands' output with a script recorded from another program. Unlike [`check`], it never rewrites the script.
 #[track_caller]
 pub fn check_recording(path: &Path, format: Format, run: impl FnMut(&str) -> Vec<String>) {
     let text = read(path);
@@ -42,7 +42,7 @@ fn read(path: &Path) -> String {
     std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// The script with the output that its commands have now.
+/// Runs a script's commands, and returns the script with their actual output.
 fn play(text: &str, format: Format, mut run: impl FnMut(&str) -> Vec<String>) -> String {
     let indent = " ".repeat(if let Format::Indented(spaces) = format { spaces } else { 0 });
     let (mut played, mut pending, mut lines) = (String::new(), Vec::new(), text.lines().peekable());

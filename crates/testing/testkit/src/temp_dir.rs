@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 pub struct TempDir(PathBuf);
 
 impl TempDir {
-    /// `label` becomes part of the name, and need not be unique.
+    /// Creates a temporary directory. `label` becomes part of its name, and need not be unique.
     #[must_use]
     pub fn new(label: &str) -> TempDir {
         static NEXT: AtomicU32 = AtomicU32::new(0);

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 use std::time::{Duration, Instant};
 
-/// Long enough for an overloaded machine. Only a failing test waits this long.
+/// The timeout of every wait, long enough for an overloaded machine. Only a failing test reaches it.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const INTERVAL: Duration = Duration::from_millis(20);
 

@@ -126,7 +126,8 @@ impl<'a> Resource<'a> {
             Self::Group(_) => ErrorCode::GroupAuthorizationFailed,
             Self::Cluster => ErrorCode::ClusterAuthorizationFailed,
             Self::TransactionalId(_) => ErrorCode::TransactionalIdAuthorizationFailed,
-            // Kafka has no error code for user resources, which only delegation token requests use.
+            // Use the delegation token error for user resources too: Kafka has no code for them, and only delegation token requests use
+            // them.
             Self::DelegationToken(_) | Self::User(_) => ErrorCode::DelegationTokenAuthorizationFailed,
         }
     }

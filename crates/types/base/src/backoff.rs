@@ -45,7 +45,7 @@ impl Backoff {
         moved.min(self.most_ms)
     }
 
-    /// As [`Backoff::after`], for a caller whose retries cannot coincide with those of others.
+    /// The delay of [`Backoff::after`] in milliseconds without jitter, for a caller whose retries cannot coincide with other callers'.
     #[must_use]
     pub fn without_jitter(&self, failures: u32) -> u64 {
         self.first_ms.saturating_mul(1 << failures.saturating_sub(1).min(62)).min(self.most_ms)

@@ -3,18 +3,21 @@
 
 use crate::Offset;
 
-/// The state filter with which ListTransactions pauses commits for `duration_filter` milliseconds.
+/// A special ListTransactions state filter that makes the broker pause transaction commits for `duration_filter` milliseconds.
 pub const PAUSE_COMMITS_FILTER: &str = "HeadwaterPauseCommits";
 
-/// A broker's integrity report: a DescribeLogDirs response that has sections in place of log directories.
+/// A Headwater extension of DescribeLogDirs that reports damaged and truncated logs. The response lists the report's sections, under
+/// these names, in place of log directories.
 pub mod integrity_report {
-    /// The topic that requests the report. It is not a valid topic name.
+    /// The special topic name with which DescribeLogDirs requests the integrity report. No real topic can have it.
     pub const TOPIC: &str = "headwater:integrity";
-    /// An entry for each damaged range: `partition_size` is its first offset, and `offset_lag` its number of offsets.
+    /// The integrity report's section for damaged offset ranges. In each entry, `partition_size` is the first offset and `offset_lag` is
+    /// the number of offsets.
     pub const DAMAGED: &str = "headwater:damaged";
-    /// An entry for each replica that has truncated committed records: `partition_size` is the bytes that it set aside.
+    /// The integrity report's section for replicas that have truncated committed records. `partition_size` is the size in bytes of the
+    /// saved copy of those records.
     pub const TRUNCATED: &str = "headwater:truncated";
-    /// An entry for each other partition in the request: `partition_size` is the replica's log end offset.
+    /// The integrity report's section for the remaining requested partitions. `partition_size` is the replica's log end offset.
     pub const LOG_ENDS: &str = "headwater:log-ends";
 }
 
@@ -32,13 +35,15 @@ pub mod tier_report {
     pub const PROBLEM: &str = "headwater:problem:";
 }
 
-/// The DeleteRecords offset that accepts the loss of the damaged range before `end`. It is negative, and so out of range for Kafka.
+/// The special DeleteRecords offset with which an operator accepts the loss of the damaged range before `end`. It is negative, so Apache
+/// Kafka rejects it as out of range.
 #[must_use]
 pub fn accept_loss_offset(end: Offset) -> i64 {
     i64::MIN + end.0
 }
 
-/// The inverse of [`accept_loss_offset`]; `None` for an ordinary offset, also a slightly negative one.
+/// Decodes the end of a damaged range from a DeleteRecords offset made by [`accept_loss_offset`]; `None` for an ordinary offset,
+/// including small negative ones such as −1.
 #[must_use]
 pub fn accepted_loss_end(offset: i64) -> Option<Offset> {
     (offset > i64::MIN && offset < i64::MIN / 2).then(|| Offset(offset - i64::MIN))

@@ -3,7 +3,7 @@
 //! Everything here is a plain value without behaviour that depends on time, files or threads. Every other crate may
 //! use it; it depends only on `headwater-java`.
 //!
-//! Names are Kafka's. `last_…` is inclusive, `end_…` and `next_…` are exclusive.
+//! Identifiers follow Kafka's terms. A bound named `last_…` is inclusive; `end_…` and `next_…` are exclusive.
 
 // This crate is public API.
 #![warn(missing_docs)]

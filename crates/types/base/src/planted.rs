@@ -5,7 +5,8 @@ pub const ENABLED: bool = cfg!(feature = "planted-bugs");
 
 /// `planted!(selected, Bug, [condition,] action)` runs the action if that [`PlantedBug`] is selected and the condition is true.
 ///
-/// Without the feature `planted-bugs`, the action is type-checked and generates no code.
+/// Without the Cargo feature `planted-bugs`, the deliberately faulty code passed to this macro is type-checked but not compiled into the
+/// binary.
 #[macro_export]
 macro_rules! planted {
     ($selected:expr, $($bug:ident)|+, $action:expr) => {
@@ -25,7 +26,7 @@ pub enum PlantedBug {
     /// No bug is injected.
     #[default]
     Nothing,
-    /// A voter forgets its vote when it starts again.
+    /// Injected bug: a quorum voter forgets its vote when it restarts.
     VoteNotPersisted,
     /// A voter votes for every candidate of an epoch.
     VotesTwice,
@@ -33,13 +34,13 @@ pub enum PlantedBug {
     VoteByOffsetAlone,
     /// A node with a new disk can vote in place of its old directory id.
     NewDiskVotes,
-    /// The quorum leader resumes leading in the same epoch after a restart.
+    /// Injected bug: the quorum leader resumes leading in the same epoch after a restart.
     LeaderContinuesEpoch,
     /// The quorum's leader counts itself for records that it has not synced.
     LeaderCountsUnsynced,
     /// The quorum's leader commits records of an earlier epoch because a majority has them.
     CommitsEarlierEpoch,
-    /// The quorum leader counts a voter whose log has diverged from its own.
+    /// Injected bug: the quorum leader counts a voter with a diverged log towards the majority.
     DivergedVoterCounts,
     /// The quorum's leader stays although no majority fetches from it.
     NoCheckQuorum,
@@ -51,7 +52,7 @@ pub enum PlantedBug {
     TwoVoterChanges,
     /// A change of the voters stays in force when its record is truncated.
     VotersSurviveTruncation,
-    /// A snapshot has the voters of the log's end, and not those of its own offset.
+    /// A snapshot wrongly stores the voter set at the log's end instead of the voter set at the snapshot's offset.
     SnapshotWithLatestVoters,
     /// Transaction markers are sent before the commit or abort decision is committed.
     MarkersBeforeDecision,
@@ -78,7 +79,8 @@ pub enum PlantedBug {
     ShareHolesSkipped,
     /// A record is archived although its dead letter could not be written.
     ShareArchivesWithoutLetter,
-    /// A share partition that was loaded from stored state does not read keys.
+    /// Injected bug: a share partition that was loaded from stored state does not read the record keys that it needs for per-key
+    /// ordering.
     ShareKeysForgotten,
     /// A share partition that was loaded from stored state does not read delivery times.
     ShareDeliveryTimesForgotten,
@@ -88,11 +90,11 @@ pub enum PlantedBug {
     ElectsOutOfSync,
     /// A broker stays an eligible leader replica after a crash.
     EligibleAfterCrash,
-    /// Replicas are eligible although the ISR is large enough to commit without them.
+    /// Replicas count as eligible leader replicas (ELR) although the ISR is large enough to commit records that they lack.
     EligibleWhileCommitting,
-    /// Replicas stay eligible when `min.insync.replicas` changes.
+    /// Eligible leader replicas are wrongly kept when `min.insync.replicas` changes.
     EligibleUnderOtherMinimum,
-    /// A replica that a reassignment has taken away is eligible.
+    /// A replica that a reassignment has removed stays among the eligible leader replicas (ELR).
     EligibleWithoutLog,
     /// The controller adds a broker to an ISR although it has restarted since it caught up.
     IsrOfOldIncarnation,
@@ -102,13 +104,13 @@ pub enum PlantedBug {
     FailoverWithoutSessions,
     /// A new active controller does not abort the transaction that the old one has left in the metadata log.
     MetadataTransactionLeftOpen,
-    /// A leader commits records that its followers do not have.
+    /// Injected bug: a leader commits records that its followers do not have.
     CommitsAlone,
     /// A leader commits records once `min.insync.replicas` replicas have them, instead of the whole ISR.
     CommitsByCount,
     /// The high watermark moves while fewer replicas are in sync than `min.insync.replicas`.
     CommitsUnderMinIsr,
-    /// A leader commits records that its followers have synced but it has not.
+    /// Injected bug: a leader commits records that its followers have synced to disk but it has not.
     CommitsUnheld,
     /// A joining replica counts for the high watermark only once the controller has confirmed the ISR expansion.
     JoiningNotCounted,
@@ -122,15 +124,16 @@ pub enum PlantedBug {
     JoinsBelowWatermark,
     /// A replica that left the ISR rejoins on the progress that it reported before, also from a failed log directory.
     RejoinsWithoutFetch,
-    /// Killed brokers are never eligible, and the last known leader is elected although it has lost its log.
+    /// Killed brokers never count as eligible leader replicas, and the last known leader is elected even though it has lost its log.
     EmptyLastLeaderElected,
-    /// The last member of an ISR stays in it although it has lost its log.
+    /// Injected bug: the last member of an ISR stays in it although it has lost its log.
     EmptyReplicaStaysInSync,
     /// A leader shrinks the ISR before the controller has confirmed the change.
     ShrinksAlone,
-    /// An AlterPartition request without a response is treated as rejected.
+    /// Injected bug: an AlterPartition request without a response is treated as rejected.
     UnansweredForgotten,
-    /// An AlterPartition request is treated as rejected if its retry is rejected.
+    /// The leader assumes that an ISR change was not applied if a retry of its AlterPartition request is rejected, although the first
+    /// attempt may have succeeded.
     OutdatedForgotten,
     /// Stale metadata overwrites the newer state from an AlterPartition response.
     OlderRegistrationTaken,
@@ -142,11 +145,11 @@ pub enum PlantedBug {
     TruncatesToWatermark,
     /// Producer state keeps the sequence numbers of truncated batches.
     ProducersOutliveTruncation,
-    /// A restarting replica treats its whole log as committed.
+    /// Injected bug: a restarting replica treats its whole log as committed.
     RestartCommitsAll,
-    /// A new leader treats its whole log as committed.
+    /// Injected bug: a new leader treats its whole log as committed.
     ElectionCommitsAll,
-    /// A follower treats its whole log as committed.
+    /// Injected bug: a follower treats its whole log as committed.
     FollowerCommitsAlone,
     /// A leader that becomes a follower acknowledges its pending produce requests.
     DeposedAcknowledges,
@@ -162,9 +165,10 @@ pub enum PlantedBug {
     FullDiskStaysInIsr,
     /// A follower sends its next fetch before the fetched records are synced.
     FetchesBeforeSync,
-    /// A follower omits its last fetched epoch, so the leader cannot detect that its log has diverged.
+    /// Injected bug: a follower omits its last fetched epoch, so the leader cannot detect that its log has diverged.
     EpochUnsaid,
-    /// A log has no manifest, so a missing segment looks like retention or compaction, and a transaction index has no checksum.
+    /// Logs keep no manifest of their files, so a lost segment is mistaken for retention or compaction, and transaction indexes have no
+    /// checksum.
     NoManifest,
     /// A log directory that was restored from an older copy counts as complete.
     RollbackIgnored,

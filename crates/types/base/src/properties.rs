@@ -68,7 +68,7 @@ fn ends_in_odd_backslashes(line: &str) -> bool {
     line.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1
 }
 
-/// The key ends at the first separator that is not escaped; blanks around one `=` or `:` belong to neither side.
+/// Splits a properties line into key and value at the first unescaped separator. Whitespace around a single `=` or `:` is dropped.
 fn split_entry(line: &str) -> (&str, &str) {
     let mut escaped = false;
     let end = line.find(|c: char| {
@@ -136,7 +136,7 @@ fn escape(out: &mut String, text: &str, is_key: bool) {
             ' '..='~' => out.push(c),
             other => {
                 for unit in other.encode_utf16(&mut [0; 2]) {
-                    // Writing to a String cannot fail.
+                    // Ignore the result, because writing to a `String` cannot fail.
                     let _ = write!(out, "\\u{unit:04X}");
                 }
             }

@@ -13,7 +13,7 @@ const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwx
 impl Uuid {
     /// The all-zero UUID, which means "none". As a log directory id, it marks an assignment from before directory ids existed.
     pub const ZERO: Uuid = Uuid(0);
-    /// The id of `__cluster_metadata`; for log directories "not assigned yet".
+    /// The reserved UUID with the value 1. As a topic id it identifies `__cluster_metadata`; as a log directory id it means unassigned.
     pub const ONE: Uuid = Uuid(1);
     /// The topic id of `__cluster_metadata`.
     pub const METADATA_TOPIC: Uuid = Uuid::ONE;
@@ -36,7 +36,7 @@ impl Uuid {
     pub const fn from_random(high: u64, low: u64) -> Self {
         let high = (high & 0xFFFF_FFFF_FFFF_0FFF) | 0x4000;
         let low = (low & 0x3FFF_FFFF_FFFF_FFFF) | 0x8000_0000_0000_0000;
-        // The first base64 character is the top six bits; 62 is the dash.
+        // Avoid a leading dash in the UUID's text: the top six bits are its first base64 character, and 62 encodes the dash.
         let high = if high >> 58 == 62 { high & !(1 << 58) & !(1 << 63) } else { high };
         Self(((high as u128) << 64) | low as u128)
     }
@@ -50,7 +50,7 @@ impl Uuid {
 
 impl fmt::Display for Uuid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // 128 bits are 21 groups of six and two bits, which become the top of the last group.
+        // Encode the 128 bits as 22 base64 characters: 21 of six bits each, and one with the last two bits padded with zeros.
         let mut text = [0u8; 22];
         for (i, slot) in text.iter_mut().enumerate() {
             let group = if i < 21 { self.0 >> (122 - 6 * i) } else { self.0 << 4 };

@@ -18,7 +18,7 @@ pub(crate) const MONTHS: [&str; 12] = [
     "December",
 ];
 
-/// In the order of [`weekday`].
+/// The English weekday names, indexed by [`weekday`].
 pub(crate) const WEEKDAYS: [&str; 7] =
     ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
 

@@ -25,7 +25,7 @@ pub fn hash_order_sized<T>(items: Vec<T>, capacity: usize, hash: impl Fn(&T) -> 
 
 /// The indexes of `count` keys in iteration order. It is not generic, because each instance of a sort takes about 8 KB of machine code.
 fn bucket_order(count: usize, capacity: usize, hash: &dyn Fn(usize) -> i32) -> Vec<usize> {
-    // The table size is a power of two and doubles above a load of 0.75. A bucket keeps insertion order.
+    // Reproduce `HashMap`'s table size: a power of two that doubles above a load factor of 0.75. Each bucket keeps insertion order.
     let mut table = u32::try_from(capacity.max(1).next_power_of_two()).unwrap_or(1 << 30);
     while count as u64 * 4 > u64::from(table) * 3 {
         table *= 2;
@@ -55,7 +55,7 @@ mod tests {
 
     #[test]
     fn the_order_matches_a_java_hash_set() {
-        // new HashSet<>(List.of("orders", "payments", "greetings", "a", "b", "zz-top")) as Java prints it.
+        // `EXPECTED` is the order in which Java prints `new HashSet<>(List.of(...))` with these names.
         let names = vec!["orders", "payments", "greetings", "a", "b", "zz-top"];
         let found = hash_order(names, |name| string_hash(name));
         assert_eq!(found, EXPECTED);

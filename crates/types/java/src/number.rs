@@ -20,7 +20,7 @@ impl<T: Copy + Into<f64> + fmt::Debug + fmt::UpperExp> fmt::Display for FloatTex
     }
 }
 
-/// `Double.parseDouble` and `Float.parseFloat`, without hexadecimal numbers.
+/// Parses a number like Java's `Double.parseDouble` and `Float.parseFloat`, but does not accept hexadecimal notation.
 #[must_use]
 pub fn parse_float<T: FromStr>(text: &str) -> Option<T> {
     let text = text.trim();

@@ -1,6 +1,6 @@
 //! Translates the syntax of `java.util.regex.Pattern` into that of the `regex` crate.
 //!
-//! Look-around and backreferences are passed on, and `regex` refuses them: matching takes linear time.
+//! Look-around and backreferences are left untranslated, so the `regex` crate rejects them. This keeps matching linear in time.
 
 use std::fmt::Write as _;
 
@@ -61,7 +61,7 @@ fn class_name(escape: char, rest: &str) -> Option<(&str, &str)> {
 }
 
 fn push_literal(pattern: &mut String, character: char) {
-    // The `regex` crate takes `\<` and `\>` for word boundaries.
+    // Write `<` and `>` as hex escapes, because the `regex` crate treats `\<` and `\>` as word boundaries.
     if character.is_ascii_punctuation() && !matches!(character, '<' | '>') {
         pattern.extend(['\\', character]);
     } else {

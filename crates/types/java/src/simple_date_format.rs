@@ -6,7 +6,8 @@ use crate::calendar::{DAY_MS, MONTHS, WEEKDAYS, week_since, weekday};
 use crate::gregorian_calendar::{date_of, days_of, week_of_year};
 
 const LETTERS: &str = "GyYMLwWDdFEuaHkKhmsSzZX";
-/// Zone names that can be parsed, with their offsets in hours. A name comes before its prefixes.
+/// The time zone names that can be parsed, with their UTC offsets in hours. A name must be listed before any other name that is a prefix
+/// of it.
 const ZONES: [(&str, i64); 16] = [
     ("Coordinated Universal Time", 0),
     ("UTC", 0),
@@ -126,7 +127,7 @@ impl SimpleDateFormat {
             match *part {
                 Part::Literal(character) => text = text.strip_prefix(character)?,
                 Part::Field(letter, count) => {
-                    // Only the field's width can separate two numbers without a literal between them.
+                    // If another numeric field follows without a separator, limit this field to its pattern width.
                     let abuts = self.parts.get(index + 1).is_some_and(Part::is_number);
                     text = text.trim_start_matches([' ', '\t']);
                     parsed.field(&mut text, letter, count, abuts)?;
@@ -245,7 +246,7 @@ fn take_prefix(text: &mut &str, prefix: &str) -> bool {
     rest.inspect(|(_, rest)| *text = rest).is_some()
 }
 
-/// The index of a name, in full or by its first three letters.
+/// Consumes one of `names` or its three-letter abbreviation from `text`, and returns its index.
 fn take_name(text: &mut &str, names: &[&str]) -> Option<usize> {
     names.iter().position(|name| take_prefix(text, name) || take_prefix(text, name.get(..3).unwrap_or(name)))
 }

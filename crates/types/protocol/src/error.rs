@@ -18,7 +18,7 @@ pub enum DecodeError {
     /// More elements than the bytes that remain could hold.
     #[error("more elements than the remaining bytes could hold")]
     ArrayTooLong,
-    /// A known tagged field that does not fill its length, or one that the version does not have.
+    /// A known tagged field is shorter than its declared length, or does not exist in this message version.
     #[error("a tagged field of the wrong length or version")]
     Tag,
     /// The decoded form would exceed the memory that was granted to the reader.
@@ -32,7 +32,7 @@ pub enum DecodeError {
 /// Why a message could not be encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EncodeError {
-    /// The field has another value than its default, but the version does not carry it.
+    /// A field has a non-default value, but does not exist in this message version.
     #[error("the version does not carry the value of {0}")]
     NotInVersion(&'static str),
     /// Null in a field that cannot be null in this version.

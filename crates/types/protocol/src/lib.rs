@@ -13,7 +13,7 @@
 //! - A value that a version cannot carry is an [`EncodeError`], unless Kafka calls the field ignorable.
 //! - The encoding is byte for byte that of Apache Kafka's own classes.
 //!
-//! What it does not know: sockets, frames' origins, record batches (bytes to it), which API is served.
+//! Out of scope for this crate: sockets, where frames come from, the contents of record batches, and which APIs a node serves.
 //!
 //! Non-obvious:
 //! - The structs in [`messages`] keep their fields, so five APIs end there at the versions of Kafka 4.3. [`messages_4_4`] has all

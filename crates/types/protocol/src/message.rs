@@ -16,11 +16,11 @@ pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
     /// The first version with compact lengths and tagged fields; `i16::MAX` when there is none.
     const FLEXIBLE_FROM: i16;
 
-    /// Reads the fields; errors stay in the reader.
+    /// Decodes the message's fields. Errors are recorded in the reader instead of being returned.
     #[doc(hidden)]
     fn get_fields(r: &mut Reader<'_>, version: i16) -> Self;
 
-    /// Writes the fields; errors stay in the writer.
+    /// Encodes the message's fields. Errors are recorded in the writer instead of being returned.
     #[doc(hidden)]
     fn put_fields(&self, w: &mut Writer, version: i16);
 

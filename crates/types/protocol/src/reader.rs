@@ -1,8 +1,7 @@
 //! Reads Kafka's primitive types from a slice.
 //!
-//! The reader keeps the first error; from then on every read gives a zero value and nothing remains to be read, so that
-//! loops end. Every length is compared with the bytes that remain before anything is allocated, and what is allocated
-//! is charged to a budget.
+//! The reader records its first error. After that, reads return zero values and the input counts as exhausted, so that decoding loops
+//! end. Each length is checked against the remaining bytes before allocating, and allocations count against a memory budget.
 
 use std::ops::Range;
 
@@ -41,8 +40,8 @@ impl<'a> Reader<'a> {
         Self { bytes, at: 0, end: bytes.len(), budget, error: None, in_place: false }
     }
 
-    /// Records are not copied from now on: they become [`Records::InPlace`]. A follower writes a response's batches to
-    /// its log from the frame in which they came.
+    /// Makes the reader decode records fields as [`Records::InPlace`] instead of copying them, so that a follower can write fetched
+    /// batches to its log directly from the response buffer.
     #[must_use]
     pub fn records_in_place(mut self) -> Self {
         self.in_place = true;
@@ -73,7 +72,7 @@ impl<'a> Reader<'a> {
         self.budget
     }
 
-    /// Keeps the first error and ends the input.
+    /// Records a decoding error, unless there is an earlier one, and skips the remaining input.
     #[cold]
     pub(crate) fn fail(&mut self, error: DecodeError) {
         self.error.get_or_insert(error);
@@ -238,7 +237,8 @@ impl<'a> Reader<'a> {
         let bytes = self.take(length);
         match std::str::from_utf8(bytes) {
             Ok(text) => self.charge(bytes.len()).then(|| text.to_string()),
-            // Each byte that is no UTF-8 may become the three bytes of a replacement character.
+            // Count three times the length against the allocation budget, because each invalid UTF-8 byte may become a three-byte
+            // replacement character.
             Err(_) => self.charge(bytes.len() * 3).then(|| replace_invalid(bytes)),
         }
     }
@@ -362,7 +362,7 @@ impl<'a> Reader<'a> {
     /// Begins a section of tagged fields.
     pub(crate) fn tags(&mut self) -> Tags {
         let left = self.unsigned_varint();
-        // A tagged field has a tag and a length, so at least two bytes.
+        // Reject a tagged field count that the remaining input cannot hold: each field needs at least two bytes, for its tag and length.
         if left as usize > self.remaining() / 2 {
             self.fail(DecodeError::ArrayTooLong);
         }
@@ -418,7 +418,7 @@ impl Tags {
     }
 }
 
-/// The text with a replacement character for each part that is no UTF-8.
+/// Decodes UTF-8, replacing each invalid sequence with U+FFFD.
 #[cold]
 fn replace_invalid(bytes: &[u8]) -> String {
     let mut text = String::with_capacity(bytes.len() * 3);

@@ -13,9 +13,10 @@ pub enum Records {
     /// `len` bytes that the encoder omits. The writer records a [`crate::Gap`] with this token, and the sender inserts the bytes, for
     /// example from a file. Decoding never produces this variant.
     External {
-        /// The size of the batches that the encoder omits.
+        /// The size in bytes of the record batches that are sent separately from the encoded message.
         len: u32,
-        /// Tells the sending code which batches to insert.
+        /// An opaque id of record batches that are stored outside the message. The code that sends the message uses it to insert their
+        /// bytes.
         token: u64,
     },
     /// Bytes that stay where they were read from, see [`crate::Reader::records_in_place`]. Never encoded.

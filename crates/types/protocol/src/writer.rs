@@ -1,7 +1,7 @@
 //! Writes Kafka's primitive types to a buffer.
 //!
-//! The writer keeps the first error; what it holds is worthless from then on. Lengths of tagged fields and frames are
-//! patched when their end is known. Record bytes may be left out, see [`Gap`].
+//! The writer records its first error, after which its buffer is invalid. The lengths of tagged fields and frames are filled in once
+//! their end is known. Record batches may be omitted from the buffer and inserted when it is sent; see [`Gap`].
 
 use headwater_base::Uuid;
 
@@ -10,14 +10,14 @@ use crate::{EncodeError, Records};
 /// The longest string of the protocol.
 const MAX_STRING: usize = i16::MAX as usize;
 
-/// Bytes that belong into the message but are not in the buffer.
+/// A position in an encoded message at which the sender must insert record batches that are not in the buffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gap {
-    /// The buffer index at which the bytes are inserted.
+    /// The index in the write buffer at which the separately sent bytes belong.
     pub at: usize,
     /// The number of bytes to insert when the message is sent.
     pub len: u32,
-    /// The token from [`Records::External`].
+    /// Identifies the record batches to insert at this position when the message is sent: the token of [`Records::External`].
     pub token: u64,
 }
 
@@ -73,13 +73,14 @@ impl Writer {
         &self.bytes
     }
 
-    /// The gaps for external bytes, in order of position.
+    /// The positions in the encoded message at which separately sent bytes, such as record batches, are to be inserted, in ascending
+    /// order.
     #[must_use]
     pub fn gaps(&self) -> &[Gap] {
         &self.gaps
     }
 
-    /// Where the last message has its `throttle_time_ms` in the buffer.
+    /// The buffer position of the last encoded `throttle_time_ms` field.
     #[must_use]
     pub fn throttle_time_at(&self) -> Option<usize> {
         self.throttle_time_at
@@ -91,7 +92,7 @@ impl Writer {
         self.gaps.iter().map(|gap| u64::from(gap.len)).sum()
     }
 
-    /// The bytes of a message without gaps.
+    /// Returns the encoded bytes of a message that has no external record batches.
     ///
     /// # Panics
     /// If the message has gaps: use [`Writer::into_parts`].
@@ -172,7 +173,7 @@ impl Writer {
         self.raw(&value.to_be_bytes());
     }
 
-    /// `throttle_time_ms`. It can be changed later: see [`Writer::throttle_time_at`].
+    /// Writes `throttle_time_ms` and records its position, so that it can be overwritten later; see [`Writer::throttle_time_at`].
     pub(crate) fn throttle_time(&mut self, value: i32) {
         self.throttle_time_at = Some(self.bytes.len());
         self.i32(value);
@@ -378,7 +379,8 @@ impl TagsOut {
         }
     }
 
-    /// Ends the section. No message has 128 tagged fields, so that their count fits the byte left for it.
+    /// Ends the tagged fields section by writing its field count. The one reserved byte suffices, because every message has fewer than
+    /// 128 tagged fields.
     pub(crate) fn finish(self, w: &mut Writer) {
         w.bytes[self.at] = self.count;
     }

@@ -65,8 +65,8 @@ impl Deref for BatchView<'_> {
 
 /// Walks the batches of `region`, which begins with a batch.
 ///
-/// After an error nothing more comes. A region that ends inside a batch gives [`BatchError::Truncated`] as its last
-/// item; [`Batches::position`] is where the last whole batch ended.
+/// The iterator ends after the first error. If the region ends inside a batch, the last item is [`BatchError::Truncated`], and
+/// [`Batches::position`] is the end of the last complete batch.
 #[must_use]
 pub fn batches(region: &[u8]) -> Batches<'_> {
     Batches { region, position: 0, failed: false }

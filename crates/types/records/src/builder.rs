@@ -27,7 +27,7 @@ pub struct BatchOptions {
     pub control: bool,
     /// How the records are compressed.
     pub compression: Compression,
-    /// The append time in milliseconds when the batch has that instead of the producer's times.
+    /// The batch's `LogAppendTime` timestamp in milliseconds; `None` for `CreateTime`.
     pub log_append_time: Option<i64>,
     /// The time in milliseconds until which compaction keeps the batch's tombstones or marker. It is stored in the base timestamp field
     /// (KIP-534).

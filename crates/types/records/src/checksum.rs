@@ -16,7 +16,8 @@ pub(crate) fn crc32(bytes: &[u8]) -> u32 {
 /// Whether the CRC-32C XOR `difference` is explained by one flipped bit, in the `length` bytes or in the stored checksum.
 pub(crate) fn is_one_bit(difference: u32, length: usize) -> bool {
     const POLYNOMIAL: u32 = 0x82F6_3B78;
-    // Start with the last bit's effect on the CRC. Each earlier bit's effect is one more CRC step.
+    // Compute the CRC difference that flipping each bit would cause, starting with the last bit. Each earlier bit takes one more CRC
+    // step.
     let mut of_bit = POLYNOMIAL;
     let mut is_next = || {
         let found = of_bit == difference;

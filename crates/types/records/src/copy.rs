@@ -12,8 +12,8 @@ use crate::{
     Attributes, BatchBuilder, BatchHeader, BatchOptions, BatchView, RecordsError, Scratch, empty_batch, patch,
 };
 
-/// The `acks` of a Produce request that appends to a copy. It waits as `acks=all` does. A broker without exact copies returns
-/// INVALID_REQUIRED_ACKS, so it never assigns other offsets.
+/// The special `acks` value of a Produce request that appends batches with their original offsets. It waits like `acks=all`. A broker
+/// without this feature returns INVALID_REQUIRED_ACKS instead of assigning new offsets.
 pub const COPY_ACKS: i16 = -100;
 /// The decompressed size that a copied batch may have, whatever the topic's `max.message.bytes` is.
 pub const MAX_DECOMPRESSED_BYTES: usize = 128 << 20;
@@ -74,7 +74,7 @@ fn rebuild(batch: &BatchView<'_>, offsets: &Range<i64>) -> Result<Vec<u8>, Recor
     Ok(builder.build())
 }
 
-/// Consecutive batches that a broker appends to a copy in one write.
+/// Consecutive batches that a broker appends in one write to an offset-preserving copy of a partition.
 #[derive(Clone, Debug)]
 pub struct Chunk {
     /// The offsets that the batches cover.
@@ -92,7 +92,7 @@ pub struct CopyBuffer {
 }
 
 impl CopyBuffer {
-    /// A buffer for a copy with this log end offset.
+    /// Creates a buffer for copying into a partition whose log end offset is `next_offset`.
     #[must_use]
     pub fn starting_at(next_offset: i64) -> Self {
         Self { next_offset, chunks: Vec::new(), batch: Vec::new() }
@@ -110,7 +110,7 @@ impl CopyBuffer {
         self.chunks.iter().map(|chunk| chunk.bytes.len()).sum()
     }
 
-    /// Adds the records of a committed data batch that the copy lacks, up to `end_offset`.
+    /// Buffers the records of a committed data batch that have not been copied yet, up to `end_offset`.
     ///
     /// # Errors
     /// As [`write_without_producer`].
@@ -125,7 +125,7 @@ impl CopyBuffer {
         Ok(())
     }
 
-    /// Covers the offsets before `offset` with empty batches.
+    /// Fills the offset gap up to `offset` with empty batches.
     pub fn skip_to(&mut self, offset: i64) {
         while self.next_offset < offset {
             let count = (offset - self.next_offset).min(MAX_APPEND_OFFSETS);

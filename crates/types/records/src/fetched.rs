@@ -29,7 +29,7 @@ pub enum FetchedError {
         /// The parsing or checksum error.
         error: BatchError,
     },
-    /// A batch does not continue those before it.
+    /// A fetched batch's base offset is out of order with the preceding batches.
     #[error("a batch begins at offset {first} where {expected} was expected")]
     Offset {
         /// The base offset of the out-of-order batch.
@@ -62,7 +62,8 @@ pub fn check_fetched(
             break;
         }
         batch.verify_crc().map_err(|error| FetchedError::Batch { at: next_offset, error })?;
-        // The first batch may begin before the offset that was asked for; compaction leaves gaps.
+        // Reject offsets that go backwards. The first batch may start before the fetch offset, and gaps are allowed because compaction
+        // leaves them.
         let overlaps = len == 0 && batch.last_offset() >= next_offset;
         if batch.last_offset_delta < 0 || (batch.base_offset < next_offset && !overlaps) {
             return Err(FetchedError::Offset { first: batch.base_offset, expected: next_offset });

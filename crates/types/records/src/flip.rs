@@ -1,7 +1,7 @@
 //! Distinguishes a flipped bit from other corruption.
 //!
-//! Lost writes leave zeroed sectors, but a valid record can contain as many zeros. A batch that is intact except for one bit has not
-//! lost a write.
+//! Zeroed sectors do not prove that a write was lost, because a valid record can contain as many zeros. If a batch is intact except for
+//! one bit, the cause is a bit flip and not a lost write.
 
 use headwater_base::Offset;
 
@@ -54,7 +54,7 @@ mod tests {
             for other in (0..whole.len() * 8).step_by(29).filter(|other| *other != bit && !epoch(*other)) {
                 let mut twice = flipped.clone();
                 twice[other / 8] ^= 1 << (other % 8);
-                // A flip that only increases the base offset can leave it valid.
+                // Two flips may be classified as one if either only increases the base offset, which then stays valid.
                 let grows = bit.max(other) < 64 || (bit.min(other) < 64 && fits(&twice));
                 assert!(epoch(bit) || grows || !is_flipped_bit(&twice, Offset(70)), "bits {bit} and {other}");
             }

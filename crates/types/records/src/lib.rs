@@ -11,7 +11,7 @@
 //! - The checksum does not cover the first 17 bytes of a batch (base offset, length, leader epoch, magic). So assigning offsets needs
 //!   no new checksum; changing timestamps does.
 //!
-//! What it does not know: files, segments, producers' history (sequence checks are the log's), clocks.
+//! Out of scope for this crate: files, segments, producer state (the log checks sequence numbers) and clocks.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

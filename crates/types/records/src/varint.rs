@@ -65,7 +65,7 @@ fn get_long(bytes: &[u8], most: usize) -> Option<(u64, usize)> {
 
 /// Reads a 32-bit zig-zag varint at the start of `bytes`: the value and how many bytes it took.
 ///
-/// `None` when the bytes end first or the number has more than five of them.
+/// Returns `None` if the varint is truncated or longer than five bytes.
 #[inline(always)]
 #[must_use]
 pub fn get_i32(bytes: &[u8]) -> Option<(i32, usize)> {

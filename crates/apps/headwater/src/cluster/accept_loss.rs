@@ -1,4 +1,5 @@
-//! `headwater cluster accept-loss`: shows the records of a topic that no replica has, and gives them up if asked.
+//! `headwater cluster accept-loss`: lists a topic's offset ranges that are damaged on all replicas, and optionally accepts their loss so
+//! that consumers skip them.
 
 use headwater_health::PartitionRange;
 use headwater_health::words::things;

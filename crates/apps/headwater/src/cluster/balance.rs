@@ -1,4 +1,4 @@
-//! `headwater cluster balance`: shows the plan, and carries it out if asked.
+//! `headwater cluster balance`: prints a partition reassignment plan, and optionally executes it.
 
 use headwater_health::words::{size, things};
 use headwater_operations::balance::{self, Load, Plan};
@@ -9,7 +9,7 @@ use super::session::Session;
 use crate::failure::Failure;
 use crate::terminal::{OutputFormat, Reporter};
 
-/// Shows the plan, and executes it if `throttle` is set.
+/// Prints the replica reassignment plan, and executes it if a replication `throttle` is given.
 pub async fn run(
     session: &Session,
     planner: fn(&Inventory) -> headwater_operations::Result<Plan>,

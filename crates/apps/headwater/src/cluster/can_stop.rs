@@ -59,8 +59,8 @@ impl ServicesCheck {
     }
 }
 
-/// Objects to stopping a node that runs the only instance of a service. `nodes` are the brokers on the instance's host. If there are
-/// none, that host may be the host of `stopping` under another name.
+/// The reason not to stop node `stopping`, if it runs the only instance of a service. `nodes` are the brokers on the instance's host. If
+/// `nodes` is empty, a reason is returned too, because that host may be the host of `stopping` under another name.
 fn sole_instance_objection(instance: &str, services: &str, nodes: &[i32], stopping: i32) -> Option<String> {
     if nodes.is_empty() {
         return Some(format!(

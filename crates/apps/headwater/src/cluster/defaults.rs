@@ -8,7 +8,7 @@ use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, Resou
 use super::session::Session;
 use crate::failure::Failure;
 
-/// The replication factor settings, which change together. Messages report the first.
+/// The cluster's replication factor settings, which are changed together. Messages to the user report the first setting.
 pub const FACTORS: &[&str] = &[
     "default.replication.factor",
     "offsets.topic.replication.factor",
@@ -18,21 +18,24 @@ pub const FACTORS: &[&str] = &[
 pub const IN_SYNC: &[&str] =
     &["min.insync.replicas", "transaction.state.log.min.isr", "share.coordinator.state.topic.min.isr"];
 
-/// Applies `bound` to the cluster-wide value of each setting. Returns the new value of the first setting, if it changed.
+/// Replaces the cluster-wide value of each setting in `keys` with `bound(value)`. Returns the new value of the first setting, if it
+/// changed.
 pub async fn of_brokers(
     session: &Session,
     keys: &[&str],
     bound: impl Fn(usize) -> usize,
 ) -> Result<Option<usize>, Failure> {
     let all = ConfigResource::new(ResourceType::Broker, "");
-    // A setting without a cluster-wide value comes from the brokers' configuration files, or has Kafka's default.
+    // Read one broker's values as a fallback: a setting without a cluster-wide value comes from the broker's configuration file or
+    // Kafka's default.
     let one = session.view().await?.brokers().first().map(i32::to_string).unwrap_or_default();
     let mut values = numbers(session, ConfigResource::new(ResourceType::Broker, &one), keys).await?;
     values.extend(numbers(session, all.clone(), keys).await?);
     Ok(alter(session, all, values, bound).await?.get(keys[0]).copied())
 }
 
-/// Applies `bound` to `min.insync.replicas` of the internal topics that override it.
+/// Replaces `min.insync.replicas` of the transaction state and share state topics with `bound` of its current value. These topics
+/// override the cluster default.
 pub async fn of_state_topics(session: &Session, bound: impl Fn(usize) -> usize) -> Result<(), Failure> {
     for name in [TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC, METADATA_TOPIC] {
         let topic = ConfigResource::new(ResourceType::Topic, name);
@@ -57,7 +60,7 @@ async fn numbers(session: &Session, resource: ConfigResource, keys: &[&str]) -> 
     Ok(numbers)
 }
 
-/// Applies `bound` to the values, and returns the settings that changed.
+/// Replaces each of a resource's numeric settings with `bound(value)` through IncrementalAlterConfigs. Returns the settings that changed.
 async fn alter(
     session: &Session,
     resource: ConfigResource,

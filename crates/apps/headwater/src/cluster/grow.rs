@@ -17,7 +17,7 @@ use headwater_health::words::{nodes, things};
 
 const REPLICAS: usize = 3;
 const MIN_IN_SYNC: usize = 2;
-/// The maximum number of polls until a broker's metadata includes a node that has joined.
+/// How many times to poll a broker's metadata while waiting for a newly joined node to appear in it.
 const LOOKS: usize = 100;
 /// The UpdateFeatures `upgrade_type` that raises a feature level.
 const UPGRADE: i8 = 1;
@@ -51,7 +51,7 @@ pub async fn run(session: &Session) -> Result<(), Failure> {
     if let Some(count) = defaults::of_brokers(session, IN_SYNC, |it| it.max(MIN_IN_SYNC)).await? {
         session.say(format!("min.insync.replicas is {count}."));
     }
-    // This comes last, because a change of `min.insync.replicas` makes the controller clear the eligible leader replicas.
+    // Enable eligible leader replicas last, because a change of `min.insync.replicas` makes the controller clear them.
     enable_eligible_leaders(session).await?;
     session.say(match voters.len() {
         VOTERS.. => "The cluster survives the loss of any one node.".to_owned(),
@@ -69,7 +69,8 @@ fn missing(view: &View) -> Option<Vec<i32>> {
     (view.brokers().len() + down.len() >= REPLICAS).then_some(down)
 }
 
-/// Without eligible leader replicas, partitions wait for the node that stopped last.
+/// Enables the eligible leader replicas feature. Without it, a partition whose replicas have all stopped stays offline until the one that
+/// stopped last returns.
 async fn enable_eligible_leaders(session: &Session) -> Result<(), Failure> {
     let finalized = session.admin.api_versions(&Target::Any).await?.finalized_features;
     if finalized.iter().any(|it| it.name == ELIGIBLE_LEADER_REPLICAS && it.max_version_level > 0) {
@@ -82,7 +83,8 @@ async fn enable_eligible_leaders(session: &Session) -> Result<(), Failure> {
             Ok(()) => format!(
                 "{ELIGIBLE_LEADER_REPLICAS} is 1: partitions do not wait for the node that stopped last."
             ),
-            // An old `metadata.version` lacks the feature. The cluster still survives the loss of a node.
+            // Only report the error: an old `metadata.version` lacks eligible leader replicas, but the cluster still survives the loss of
+            // a node.
             Err(error) => format!("{ELIGIBLE_LEADER_REPLICAS} stays 0: {error}"),
         });
     }
@@ -99,7 +101,7 @@ pub async fn after_join(session: &Session, node: i32, balances: bool) -> Result<
         session.pause().await;
         view = session.view().await?;
     }
-    // Release the claim on the node id. On later starts the topic no longer exists.
+    // Delete the topic that reserved this node id during the join. On later starts the topic no longer exists.
     session.admin.delete_topics(&[format!("{CLAIM_PREFIX}{node}")]).await?;
     let voters = view.voters();
     if !voters.contains(&node) {

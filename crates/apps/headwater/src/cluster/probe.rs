@@ -1,5 +1,5 @@
-//! Finds dead brokers that the metadata still calls unfenced. It does so while there is no controller, and for one session timeout after a
-//! controller has become active.
+//! Finds dead brokers that the metadata still lists as unfenced. The metadata is stale in this way while there is no controller, and for
+//! one session timeout after a controller becomes active.
 
 use std::time::Duration;
 

@@ -40,7 +40,7 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     drain(session, node).await?;
     session.say(match crate::nodes::member(&view.cluster_id, node) {
         Some(own) if crate::nodes::end(&own).is_ok() => {
-            // Without the file that marks the node as removed, a later `start` would register the node again.
+            // Mark the data directories as removed, or a later `start` would register the node again.
             for directory in &own.data {
                 let marker = std::path::Path::new(directory).join(REMOVED_FILE);
                 std::fs::write(&marker, "").map_err(|error| Failure::about(marker.display(), error))?;
@@ -56,7 +56,8 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Cancels the reassignments to the node that an interrupted balance left. Any other throttle may be intended, and is only reported.
+/// Cancels the reassignments to `node` that an interrupted balance run left behind. If there are none, an existing replication throttle
+/// is only reported, because it may be intentional.
 async fn cancel_moves_to(session: &Session, view: &View, node: i32) -> Result<(), Failure> {
     let mut moves = session.admin.list_partition_reassignments(None).await?;
     moves.retain(|(_, it)| it.adding_replicas.contains(&node) && !it.removing_replicas.is_empty());

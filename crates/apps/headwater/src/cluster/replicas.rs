@@ -55,8 +55,8 @@ async fn reassign(
         .iter()
         .any(|it| it.name.topic.starts_with("__") && it.replicas.len() == 1)
     {
-        // Coordinator state that earlier releases stored in other partitions migrates only while those have one replica. The
-        // coordinators respond to these requests after the migration.
+        // Wait for the coordinators to migrate state that earlier releases stored in other partitions, which works only while those
+        // partitions have one replica. ListGroups and ListTransactions return after the migration.
         admin.list_groups(&[], &[]).await?;
         admin.list_transactions(&TransactionFilter::default()).await?;
     }
@@ -98,7 +98,7 @@ async fn reassign(
     }
     let moved = Vec::from_iter(moved);
     for partitions in moved.chunks(AT_ONCE) {
-        // A preferred replica that cannot lead yet is elected automatically later.
+        // Ignore per-partition election errors: a preferred replica that cannot lead yet is elected automatically later.
         admin.elect_leaders(ElectionType::Preferred, Some(partitions)).await?;
     }
     Ok(moved.len())
@@ -110,7 +110,7 @@ async fn wait_for(session: &Session, awaited: &BTreeSet<TopicPartition>) -> Resu
     loop {
         let mut left = session.admin.list_partition_reassignments(None).await?;
         left.retain(|(name, _)| awaited.contains(name));
-        // Pause after the last poll too, because brokers see the completion shortly after the controller.
+        // Pause even after the final poll, because brokers learn that a reassignment is complete shortly after the controller does.
         session.pause().await;
         let Some((example, _)) = left.first() else { return Ok(()) };
         if session.runtime.now().since(told) >= PROGRESS {

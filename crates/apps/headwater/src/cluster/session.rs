@@ -40,7 +40,7 @@ impl Session {
         view.partitions.retain(|it| !it.name.topic.starts_with(CLAIM_PREFIX));
         let unconfirmed = probe::unconfirmed_brokers(&view);
         if !unconfirmed.is_empty() {
-            // Connecting would block the executor, which may be the control core of a node.
+            // Probe the brokers on another thread, because connecting would block the executor, which may be a node's control core.
             let (sender, receiver) = oneshot::channel();
             std::thread::spawn(move || drop(sender.send(probe::unreachable(&unconfirmed, PROBE_TIMEOUT))));
             for id in receiver.await.unwrap_or_default() {
@@ -72,7 +72,7 @@ impl Session {
 
     pub fn say(&self, sentence: impl AsRef<str>) {
         if !self.quiet {
-            // The operation continues if standard output is closed.
+            // Ignore write errors, so that the cluster operation continues if standard output is closed.
             let _ = writeln!(std::io::stdout(), "{}", sentence.as_ref());
         }
     }

@@ -58,7 +58,8 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
             continue;
         };
         let was_done = matches!(error.code(), Some(ErrorCode::DuplicateVoter | ErrorCode::VoterNotFound));
-        // A new quorum leader learns an observer's directory id only from the observer's next fetch.
+        // Also retry while the node's lag is unknown: a new quorum leader learns an observer's directory id only from the observer's next
+        // fetch.
         let passes = was_done || error.retriable() || member.lag.is_none();
         if !passes || session.runtime.now() > deadline {
             return Err(Failure(format!("Cannot change whether node {id} votes: {error:#}")));

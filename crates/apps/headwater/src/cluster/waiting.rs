@@ -17,11 +17,12 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The time after which the cause of a slow start is logged.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(3);
 
-/// Logs once which voters a starting node waits for. The caller drops it when the node is ready.
+/// After a delay, logs once which voters a starting node is waiting for. The future never completes; the caller drops it when the node is
+/// ready.
 pub async fn log_cause(runtime: &Runtime, directory: PathBuf) -> Infallible {
     runtime.sleep(EXPLAIN_AFTER).await;
     let (sender, receiver) = oneshot::channel();
-    // Reading the log and connecting would block the control core.
+    // Check the voters on a separate thread, because reading the metadata log and connecting would block the control core.
     let check = move || drop(sender.send(missing_majority(&directory)));
     if std::thread::Builder::new().name("waiting".to_owned()).spawn(check).is_ok()
         && let Ok(Some(cause)) = receiver.await

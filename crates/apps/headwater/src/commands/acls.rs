@@ -170,7 +170,8 @@ fn summary(AclBinding { pattern, entry }: &AclBinding) -> String {
 }
 
 async fn create(admin: &Admin, acls: Vec<AclBinding>, format: OutputFormat) -> Result<ExitCode, Failure> {
-    // Kafka accepts a name that ends in `*` but takes it literally, so the ACL would not match the intended resources.
+    // Detect resource names that end in `*`. Kafka accepts them but takes the `*` literally, so the ACL would not match the intended
+    // resources.
     let is_glob = |it: &&ResourcePattern| {
         it.name.ends_with('*') && (it.name != WILDCARD || it.pattern_type == PatternType::Prefixed)
     };

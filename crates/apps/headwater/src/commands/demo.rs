@@ -1,4 +1,4 @@
-//! `headwater demo`: a temporary node with data and applications to explore. `headwater-demo` has both.
+//! `headwater demo`: a temporary node with sample data and applications, which come from the `headwater-demo` crate.
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -27,7 +27,7 @@ const DEFAULT_ADDRESS: &str = "127.0.0.1:9092";
 const OVERRIDES: [&str; 4] = [
     // Sample often, so that the console's charts show data within seconds.
     "headwater.console.history.interval.ms=2000",
-    // With Kafka's defaults, a new query waits five seconds or more for its tasks.
+    // Shorten streams group rebalances: with Kafka's defaults, a new query waits five seconds or more for its tasks.
     "group.streams.initial.rebalance.delay.ms=0",
     "group.streams.min.heartbeat.interval.ms=500",
     "group.streams.heartbeat.interval.ms=500",
@@ -49,7 +49,7 @@ pub fn run(arguments: &DemoArguments) -> Result<ExitCode, Failure> {
     };
     let applications: &PostStartTask = &|_, node| {
         Box::pin(async move {
-            // Commands need no address while this is the user's only cluster.
+            // The suggested commands need no broker address if the demo is the user's only running cluster.
             let is_alone = nodes::choose_in_cluster(None, "list").is_ok();
             let announce =
                 |facts: &DemoFacts| terminal::print(&ready_text(&node, facts, &banner::program(), is_alone));

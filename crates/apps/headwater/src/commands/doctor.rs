@@ -38,7 +38,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
             .urls
             .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
         if arguments.interval_s > 0 {
-            // Starts the collection of the reports, so that a slow one can finish during the interval.
+            // Request the services' reports now, so that a slow report can finish during the sampling interval.
             sources.read(platform::TIMEOUT);
         }
         let (admin, clock) = (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());

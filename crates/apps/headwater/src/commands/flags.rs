@@ -117,7 +117,7 @@ mod tests {
     #[test]
     fn common_positional_arguments_are_also_accepted_as_flags() {
         let flags_of = [("TOPIC", &["topic"][..]), ("GROUP", &["group"]), ("NODE", &["data", "server"])];
-        // The NODE of `cluster` is a node id.
+        // Skip the `cluster` commands, whose NODE argument is a node id rather than a data directory or address.
         for (words, command) in commands().into_iter().filter(|(words, _)| !is_among(words, &["cluster"])) {
             let values: Vec<_> =
                 command.get_positionals().filter_map(Arg::get_value_names).flatten().collect();

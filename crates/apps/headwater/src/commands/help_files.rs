@@ -15,7 +15,7 @@ use crate::{services, terminal};
 /// `headwater completion SHELL`.
 pub fn completion(command: clap::Command, shell: Shell) -> Result<ExitCode, Failure> {
     let mut text = Vec::new();
-    // Kafka's tools have their own options; their names are completed.
+    // Complete only the names of Kafka's tools, because they parse their own options.
     let tools = tools().into_iter().map(|tool| clap::Command::new(tool.name).about(tool.about));
     clap_complete::generate(shell, &mut command.subcommands(tools), "headwater", &mut text);
     let written = std::io::stdout().lock().write_all(&text);

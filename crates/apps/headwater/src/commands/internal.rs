@@ -14,12 +14,13 @@ use crate::remote::servers::{self, ServerOption};
 use crate::services::state::Owners;
 
 const OWNER: &str = "OWNER";
-/// The most owners that the summary names.
+/// The maximum number of owners listed in the summary of internal topics and groups.
 const MAX_OWNERS: usize = 8;
-/// A list waits only briefly for the services, because the default names cover most internal rows.
+/// How long a topic or group listing waits for the services' report. It is short, because most internal topics and groups are recognized
+/// by their default names.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The services' report for [`Listing::new`]; empty unless the output is a terminal.
+/// Fetches the services' status report for [`Listing::new`]. Returns an empty report if standard output is not a terminal.
 pub fn read_report(server: &ServerOption) -> Report {
     match std::io::stdout().is_terminal().then(|| servers::client_properties(server)) {
         Some(Ok(given)) => {
@@ -36,11 +37,11 @@ pub fn read_report(server: &ServerOption) -> Report {
 pub struct Listing {
     pub table: Table,
     kind: AclResourceType,
-    /// `None` unless the output is a terminal.
+    /// Maps internal topics or groups to the service or query that owns them. `None` unless the output is a terminal.
     owners: Option<Owners>,
     report: Report,
     shows_all: bool,
-    /// The owner of each row that was left out.
+    /// The owning service or query of each internal topic or group that was omitted from the table.
     folded: Vec<String>,
 }
 
@@ -57,7 +58,7 @@ impl Listing {
         }
     }
 
-    /// Adds a row of the name and the cells after it.
+    /// Adds a table row for a topic or group. An internal one gets no row unless all are to be shown; only its owner is recorded.
     pub fn row(&mut self, name: &str, cells: impl IntoIterator<Item = Cell>) {
         let reported = match self.kind {
             AclResourceType::Group => self.report.group_owner(name),

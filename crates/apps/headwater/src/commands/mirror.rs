@@ -110,7 +110,8 @@ fn client_properties(flag: &str, addresses: &str, file: Option<&Path>) -> Result
         .map_err(|failure| Failure(format!("{flag}: {failure}")))?;
     let mut properties = credentials::of(file, &addresses.join(","))?;
     properties.insert("bootstrap.servers".to_owned(), addresses.join(","));
-    // An application's properties file may set these ids, and the mirror must not act as that application.
+    // Remove the group, instance and transactional ids: the properties file may belong to an application, whose identity the mirror must
+    // not use.
     properties
         .retain(|name, _| !["group.id", "group.instance.id", "transactional.id"].contains(&name.as_str()));
     Ok(properties)

@@ -220,9 +220,9 @@ impl Command {
     pub fn default_log(&self) -> &'static str {
         match self {
             Command::Server(_) | Command::Services(_) | Command::Outbox(_) => "info",
-            // A background node's log file is the only record of what happened.
+            // Log at INFO for a background node, because its log file is the only record of what happened.
             Command::Start(arguments) if arguments.detached_in.is_some() => "info",
-            // These commands report unreachable nodes in their own output.
+            // Suppress connection warnings for the commands that report unreachable nodes in their own output.
             Command::Cluster(_)
             | Command::Status(_)
             | Command::Stop(_)
@@ -236,7 +236,7 @@ impl Command {
             | Command::Users(_)
             | Command::Acls(_)
             | Command::Produce(_) => "warn,headwater_link=error",
-            // The demo's dead letters are intended.
+            // Suppress dead-letter warnings, because the demo produces dead letters on purpose.
             Command::Demo(_) => "warn,headwater_link=error,headwater_listener=error",
             Command::Consume(arguments) if !arguments.follow => "warn,headwater_link=error",
             _ => "warn",

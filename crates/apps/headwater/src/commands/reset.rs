@@ -131,7 +131,8 @@ fn delete(folder: &Path) -> io::Result<()> {
             let is_ours = match parse_folder_name(&name) {
                 Folder::Other => false,
                 Folder::Partition(_) => is_partition(&entry.path())?,
-                // Only a broker creates directories with these names, and they may be empty.
+                // Delete `-delete`, `-future` and `-stray` directories without checking their contents: only a broker creates them, and
+                // they may be empty.
                 Folder::Deleting(_) | Folder::Future(_) | Folder::Stray(_) => true,
             };
             if is_ours {
@@ -143,7 +144,7 @@ fn delete(folder: &Path) -> io::Result<()> {
     }
     fs::remove_file(folder.join(names::META_PROPERTIES))?;
     match fs::remove_dir(folder) {
-        // The directory contains other files, or is a mount point.
+        // Keep a directory that cannot be removed because it contains other files or is a mount point.
         Err(_) if folder.exists() => Ok(()),
         outcome => outcome,
     }

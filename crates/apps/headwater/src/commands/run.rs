@@ -43,7 +43,7 @@ pub fn run(arguments: &RunArguments) -> Result<ExitCode, Failure> {
         quiet: true,
         cluster: arguments.cluster,
         secure: arguments.secure,
-        // The nodes of a cluster are child processes.
+        // With `--cluster` the nodes are child processes, so make them exit with this process.
         with_parent: arguments.cluster.is_some(),
         services: arguments.services.then(|| start::SERVICES_ON.to_owned()),
         overrides: arguments.overrides.clone(),

@@ -1,4 +1,4 @@
-//! `headwater services`: the services in front of any cluster, and the child process of a node.
+//! `headwater services`: runs the HTTP services, either against any Kafka cluster or as a node's child process.
 
 use std::io::Write as _;
 use std::path::PathBuf;

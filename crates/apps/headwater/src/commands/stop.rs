@@ -41,7 +41,7 @@ pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
     let mut stopped = Vec::new();
     for node in &nodes {
         end(node)?;
-        // Another user's directory may be unreadable.
+        // Report the data as deleted only if the directory is known not to exist; another user's directory may be unreadable.
         let is_deleted = node.data.iter().all(|data| matches!(Path::new(data).try_exists(), Ok(false)));
         stopped.push(json!({ "pid": node.pid, "logDirs": node.data, "dataDeleted": is_deleted }));
         if arguments.format == OutputFormat::Text {
@@ -50,7 +50,7 @@ pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
             } else {
                 format!("stays in {}", node.data.join(", "))
             };
-            // The other nodes are stopped even if nothing can be printed.
+            // Ignore output errors, so that the remaining nodes are still stopped.
             let _ = terminal::print(&format!("Stopped. Its data {data}\n"));
         }
     }

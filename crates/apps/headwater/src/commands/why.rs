@@ -112,7 +112,7 @@ fn with_whole_commands(report: &str, program: &str, address: Option<&str>) -> St
         let Some(options) = line.strip_prefix(ADVICE) else { return format!("{line}\n") };
         let mut text = format!("  To allow it: {tool} {options}\n");
         let describes = options.split_once(" --operation Describe --topic ");
-        // Ignore a match inside a quoted name, which may itself contain these options.
+        // Ignore `--operation Describe --topic` if it occurs inside a quoted name.
         if let Some((add, topic)) = describes.filter(|(add, _)| {
             add.starts_with("--add ") && add.matches('\'').count() % 2 == 0 && !add.contains('\\')
         }) {

@@ -6,7 +6,8 @@ use crate::data_directory::{AUTHORITY_FILE, LIBRDKAFKA_FILE};
 use crate::nodes::Running;
 use crate::remote::Endpoint;
 
-/// Features that new clusters have and those of earlier releases lack, with what they turn on.
+/// The feature flags that are enabled in new clusters but not in those created by earlier releases, each with the group type that it
+/// enables.
 pub const GROUP_FEATURES: [(&str, &str); 2] =
     [("share.version", "share groups"), ("streams.version", "streams groups")];
 
@@ -78,7 +79,7 @@ fn to_enable(node: &Running, program: &str, address: &str) -> String {
 
 /// Example commands that produce and consume a first record.
 fn to_try(program: &str, address: &str) -> String {
-    // Without `--server`, commands use the only running node, or the one at Kafka's default port.
+    // Omit `--server` from the examples if the node is on port 9092, because commands find a node on Kafka's default port without it.
     let server = if address.ends_with(":9092") { String::new() } else { format!(" --server {address}") };
     format!(
         "\nTo try it:\n  echo hello | {program} produce greetings{server}\n  {program} consume greetings{server}\n"

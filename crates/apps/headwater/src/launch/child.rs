@@ -11,7 +11,8 @@ use crate::nodes::{RunFile, Running};
 use crate::services::{Bound, Plan, Supervisor};
 use crate::terminal::logging;
 
-/// Binds the services' ports and notes their URL. The node has its own ports by now, so a default never takes one of them.
+/// Binds the services' ports and stores their URL in `node`. The node's listeners are already bound, so a default service port never
+/// takes one of their ports.
 pub fn bind(plan: &Plan, node: &mut Running) -> Result<Bound, Failure> {
     let mut plan = plan.clone();
     plan.client.insert("bootstrap.servers".to_owned(), node.address().unwrap_or_default());
@@ -42,7 +43,7 @@ fn command() -> Command {
 pub async fn stop(supervisor: Option<Supervisor>) {
     let Some(supervisor) = supervisor else { return };
     let (stopped, wait) = oneshot::channel::<()>();
-    // Without a thread the closure is dropped here, which stops the process too.
+    // If the thread cannot be spawned, the supervisor is dropped on this thread, which also stops the services' process.
     let _ = std::thread::Builder::new()
         .name("services-stop".to_owned())
         .spawn(move || drop((supervisor, stopped)));

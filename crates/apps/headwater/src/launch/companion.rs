@@ -22,7 +22,7 @@ const SIGNALLED: i32 = 128;
 pub struct ChildCommand {
     /// The program and its arguments.
     pub words: Vec<OsString>,
-    /// Variables that get the node's address.
+    /// The names of the environment variables that pass the node's address to the child command.
     pub variables: Vec<String>,
 }
 
@@ -50,7 +50,7 @@ impl ChildCommand {
         let mut child = command.args(arguments).envs(variables).spawn().map_err(about)?;
         let pid = child.id();
         let (ended, end) = oneshot::channel();
-        // The receiver is gone if the node has failed.
+        // Ignore a failure to send the exit status: the receiver is dropped if the node has failed.
         let wait = move || drop(ended.send(child.wait()));
         std::thread::Builder::new().name("command".to_owned()).spawn(wait).map_err(about)?;
         let mut end = pin!(end);

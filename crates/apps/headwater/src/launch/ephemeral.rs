@@ -58,7 +58,7 @@ impl Drop for Ephemeral {
     fn drop(&mut self) {
         remove(&self.path);
         if let Some(mut keeper) = self.keeper.take() {
-            // `wait` first closes the pipe, which makes the cleanup process exit.
+            // Wait for the cleanup process. `wait` first closes that process's stdin pipe, which makes it exit.
             let _ = keeper.wait();
         }
     }
@@ -99,7 +99,7 @@ pub fn remove_at_end(path: &Path) -> Result<ExitCode, Failure> {
         return Err(Failure(format!("{} is not the temporary directory of a node", path.display())));
     }
     let mut port_file = Vec::new();
-    // Both end of file and a read error mean that the node has exited.
+    // Block until the node exits, which closes this pipe. Ignore read errors, because they also mean that it has exited.
     let _ = io::stdin().lock().take(MOST_BYTES).read_to_end(&mut port_file);
     drop(PortFile::of_bytes(&port_file));
     remove(path);

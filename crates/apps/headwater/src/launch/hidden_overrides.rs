@@ -16,7 +16,7 @@ pub fn spawn(command: &mut Command, pairs: &[String]) -> io::Result<Child> {
     }
     let mut child = command.env(VARIABLE, "1").stdin(Stdio::piped()).spawn()?;
     if let Some(mut input) = child.stdin.take() {
-        // A write error means that the process has exited, and its log has the reason.
+        // Ignore a write error: it means that the child process has exited, and the child's log has the reason.
         let _ = input.write_all(format!("{}\0{END}", pairs.join("\0")).as_bytes());
     }
     Ok(child)

@@ -52,7 +52,7 @@ pub struct Ready<'a> {
     pub ipv6_loopback: bool,
     /// The node belongs to the process that started it, such as a test.
     pub owned: bool,
-    /// Another process waits for the run file, so the start fails if that cannot be written.
+    /// Whether startup fails if the node's run file cannot be written, because another process waits for that file to find the node.
     pub must_be_found: bool,
     /// The temporary directory, which is deleted even if the node is killed.
     pub ephemeral: Option<&'a Ephemeral>,
@@ -77,7 +77,7 @@ pub struct Ready<'a> {
 /// A task that needs a ready node.
 pub type PostStartTask = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Result<(), Failure>>;
 
-/// Runs the node until SIGINT, SIGTERM, SIGHUP or the end of its companion; a second signal does not wait for a clean stop.
+/// Runs the node until SIGINT, SIGTERM or SIGHUP, or until the command started with it exits. A second signal skips the clean shutdown.
 pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
     install_panic_policy();
     if let Some(file) = &ready.port_file {
@@ -163,7 +163,7 @@ async fn serve_until_stopped(
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
     let services = ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
     ready.before_ready.map_or(Ok(()), |step| step())?;
-    // `start --background` waits for this update of the run file.
+    // Write the node's addresses to its run file. `start --background` waits for this update.
     if let Some(Err(error)) = run_file.map(|file| file.rewrite(&this)) {
         tracing::warn!(%error, "`headwater list` does not know where this node listens");
     }
@@ -205,7 +205,7 @@ fn starting(config: &NodeConfig, ready: &Ready<'_>) -> Running {
         node_id: config.node_id.0.to_string(),
         roles: of("process.roles"),
         command: ready.command.to_owned(),
-        // Absolute paths, because commands run from other working directories.
+        // Store the data directories as absolute paths, because the commands that read the run file may have other working directories.
         data: directories(config).into_iter().map(whole_path).collect(),
         log: log_file(),
         owned: ready.owned,
@@ -237,7 +237,8 @@ fn run_file(this: &Running, ready: &Ready<'_>) -> Result<Option<RunFile>, Failur
     }
 }
 
-/// Adds the values that are known only after the start. Client listeners are listed first.
+/// Fills in the node details that are known only after startup, such as its bound addresses and cluster id. Client listeners are listed
+/// first.
 fn complete(this: &mut Running, node: &Node) {
     let mut bound: Vec<_> = node.bound().iter().collect();
     bound.sort_by_key(|bound| bound.scope != Scope::Broker);

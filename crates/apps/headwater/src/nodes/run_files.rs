@@ -32,9 +32,9 @@ pub struct Running {
     pub data: Vec<String>,
     /// The metrics address as `HOST:PORT`, prefixed with `https://` if it uses TLS.
     pub metrics: Option<String>,
-    /// The URL of its services, if it runs them.
+    /// The URL of the node's HTTP services, if the node runs them.
     pub services: Option<String>,
-    /// The process id of the services, while they run.
+    /// The id of the child process that runs the node's HTTP services, while it is running.
     pub services_pid: Option<u32>,
     /// The cluster id; empty while the node starts.
     pub cluster_id: String,
@@ -42,7 +42,7 @@ pub struct Running {
     pub log: Option<String>,
     /// The properties file for local clients, if they must authenticate.
     pub client_config: Option<String>,
-    /// The features of share groups and streams groups that were at level 0 when it started.
+    /// The feature flags for share groups and streams groups that were disabled (level 0) when the node started.
     pub features_off: Vec<String>,
     /// The node belongs to the process that started it, such as a test.
     pub owned: bool,
@@ -112,7 +112,7 @@ impl Running {
             started: of("started"),
             node_id: of("node.id"),
             roles: of("process.roles"),
-            // Releases without the `command` entry wrote run files only for `kafka-server-start`.
+            // Default to `kafka-server-start`: older releases wrote no `command` entry, and wrote run files only for that command.
             command: optional("command").unwrap_or_else(|| "kafka-server-start".to_owned()),
             listeners: list("listeners"),
             data: list("log.dirs"),
@@ -136,7 +136,8 @@ impl Running {
 #[derive(Debug)]
 pub struct RunFile {
     path: PathBuf,
-    /// The lock shows that the node is running to commands in another PID namespace, which cannot see its process.
+    /// The open, locked run file. Commands in another PID namespace cannot see the node's process, and detect that it is running by this
+    /// lock.
     locked: std::sync::Mutex<Option<fs::File>>,
 }
 
@@ -152,7 +153,7 @@ impl RunFile {
         let temporary = self.path.with_extension("tmp");
         fs::write(&temporary, node.text())?;
         let file = fs::File::open(&temporary)?;
-        // On a file system without locks, only the process id protects the file.
+        // Ignore lock errors: on a file system without locks, only the process id shows that the run file is not stale.
         let _ = file.try_lock_shared();
         fs::rename(&temporary, &self.path)?;
         *locked = Some(file);
@@ -268,7 +269,8 @@ mod tests {
             ..Running::this_process()
         };
         let file = write(&folder, &node).expect("written");
-        // The file of a process that has exited, and one whose process id has been reused.
+        // Add two stale run files, which must be ignored and deleted: one whose process id has been reused, and one whose process has
+        // exited.
         fs::write(folder.join("1.pid"), "pid=1\nstarted=0\n").expect("written");
         fs::write(folder.join("0.pid"), "pid=4294967295\nstarted=5\n").expect("written");
         assert_eq!(running(&folder).expect("read"), std::slice::from_ref(&node));

@@ -6,7 +6,7 @@ use super::run_files::Running;
 
 /// The nodes, a line each.
 pub fn table(nodes: &[Running]) -> String {
-    // Directories can have spaces, so they are last.
+    // The data directories are the last column, because paths can contain spaces.
     let mut table = Table::new(&["PORT", "STATE", "PROCESS", "SERVICES", "DATA"]);
     for node in nodes {
         let port = node.port().map_or_else(|| "-".to_owned(), |port| port.to_string());

@@ -25,7 +25,7 @@ pub fn about_topic(name: &str, error: &headwater_client::Error) -> Failure {
     }
 }
 
-/// Runs admin requests that may depend on the leader of any partition.
+/// Runs admin requests under a watchdog that covers all topics, because the requests may depend on any partition's leader.
 pub fn administer<T, F: Future<Output = Result<T, Failure>>>(
     server: &ServerOption,
     question: impl FnOnce(Admin) -> F,

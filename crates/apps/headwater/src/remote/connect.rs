@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::nodes::{self, Running};
 use crate::settings;
 
-/// The variable that `headwater run --services` sets.
+/// The environment variable with the Connect worker's URL, which `headwater run --services` sets.
 const VARIABLE: &str = "KAFKA_CONNECT_URL";
 /// Where `connect-standalone` and `connect-distributed` listen by default.
 const DEFAULT_URL: &str = "http://127.0.0.1:8083";
@@ -31,13 +31,13 @@ pub fn find(url: Option<&str>, server: &ServerOption) -> Result<JsonClient, Fail
             .find_map(url_of)
     };
     let named = url.map(str::to_owned).or_else(|| std::env::var(VARIABLE).ok().filter(|url| !url.is_empty()));
-    // The worker at the usual port may belong to another cluster than the one that was named.
+    // Use the default Connect URL only without `--server`, because the worker there may belong to another cluster.
     let url = named.or_else(of_cluster).or_else(|| server.server.is_none().then(|| DEFAULT_URL.to_owned())).ok_or_else(|| {
         Failure("No Connect worker of that cluster is known: name one with --url URL, or start a node with `headwater start --services`.".to_owned())
     })?;
     let mut properties = file.map(settings::read_client).transpose()?.unwrap_or_default();
     let own_node = running.iter().find(|node| url_of(node).is_some_and(|own| own == url));
-    // A secured worker takes the credentials of Kafka clients.
+    // Reuse the Kafka client credentials, which a secured Connect worker also accepts.
     let own_file =
         file.filter(|_| properties.get("sasl.jaas.config").is_some_and(|login| login.contains("password")));
     if let Some(file) = own_file.or(own_node.and_then(|node| node.client_config.as_deref()).map(Path::new)) {

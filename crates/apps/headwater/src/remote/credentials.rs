@@ -43,7 +43,7 @@ pub fn node_at(address: &str) -> Option<Running> {
 fn resolves_to(host: &str, port: u16, listener: &str) -> bool {
     let bound = listener.split_once("://").and_then(|(_, address)| address.parse::<SocketAddr>().ok());
     let Some(bound) = bound.filter(|it| it.port() == port) else { return false };
-    // Only an address of this machine can be bound.
+    // Test whether an IP address belongs to this machine by binding a socket to it.
     let is_local = |ip| UdpSocket::bind((ip, 0)).is_ok();
     let mut resolved = (host, port).to_socket_addrs().into_iter().flatten().map(|it| it.ip());
     resolved.any(|ip| ip == bound.ip() || bound.ip().is_unspecified() && is_local(ip))
@@ -66,7 +66,7 @@ pub fn complete(tool: &str, mut arguments: Vec<String>) -> Vec<String> {
         _ if SERVERS.contains(&word.as_str()) => Some((at, arguments.get(at + 1)?.as_str())),
         _ => None,
     });
-    // Insert it before the server option, because some tools accept neither option after their subcommand.
+    // Insert `--command-config` just before the server option, because some tools accept neither option after their subcommand.
     if let Some((at, file)) = found.and_then(|(at, server)| Some((at, file_for(server)?))) {
         arguments.splice(at..at, ["--command-config".to_owned(), file]);
     }

@@ -161,7 +161,8 @@ impl Source {
         let mut properties =
             self.client_file.as_deref().map(settings::read_client).transpose()?.unwrap_or_default();
         if self.expected_cluster.is_some() {
-            // The certificate must have the broker's host name, and a CA that the Kafka client trusts.
+            // Ignore the `schema.registry.` settings: the services' certificate must have the broker's host name, and a CA that the Kafka
+            // client trusts.
             properties.retain(|name, _| !name.starts_with("schema.registry."));
         }
         let has_password = properties.get("sasl.jaas.config").is_some_and(|it| it.contains("password"));

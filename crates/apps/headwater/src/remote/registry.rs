@@ -69,13 +69,14 @@ pub fn find(
     let Some(url) = properties.remove(URL_SETTING).or_else(variable).or_else(of_own_node) else {
         return Ok(None);
     };
-    // The root of the services serves the registry too.
+    // Match the URL with or without `/registry`, because the services also serve the registry at their root path.
     let root = url.trim_end_matches('/').trim_end_matches("/registry");
     let node = running.iter().find(|node| node.services.as_deref() == Some(root));
     if let Some(file) = node.and_then(|node| node.client_config.as_deref()) {
         inherit_credentials(&mut properties, Path::new(file))?;
     }
-    // Retry only once, because the command is interactive. Cache unknown ids, because many keys only look like a schema id.
+    // Retry only once, because the command is interactive. Cache failed schema id lookups, because many record keys happen to start with
+    // bytes that look like a schema id.
     let builder = RegistryClient::builder(&url).set("max.retries", "1").set("missing.id.cache.ttl.sec", "10");
     Ok(Some(builder.properties(&properties).build()?))
 }

@@ -99,7 +99,7 @@ fn choose(
     in_file: Option<&str>,
     variable: Option<&str>,
 ) -> Result<Option<Vec<String>>, Failure> {
-    // An empty variable is an unset one.
+    // Take the bootstrap servers from the first source that sets them. An empty environment variable counts as unset.
     let sources = [("--server", flag), (SETTING, in_file), (VARIABLE, variable.filter(|it| !it.is_empty()))];
     let Some((source, text)) = sources.into_iter().find_map(|(source, text)| Some((source, text?))) else {
         return Ok(None);
@@ -114,7 +114,7 @@ fn choose(
 
 /// Completes an address that lacks the host or the port.
 pub fn whole(server: &str) -> Option<String> {
-    // The Java client accepts a listener name as a prefix, and some test libraries pass one.
+    // Strip a listener name prefix such as `PLAINTEXT://`. The Java client accepts one, and some test libraries pass it.
     let server = server.trim().rsplit("://").next().unwrap_or_default();
     match server.parse::<u16>() {
         Ok(port) => Some(format!("localhost:{port}")),

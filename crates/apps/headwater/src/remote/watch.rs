@@ -38,7 +38,8 @@ impl Watch {
             return self.watchdog.warn_if_stuck(work, |_| true).await;
         }
         match self.watchdog.abort_if_stuck(work).await? {
-            // A controller that has just lost its majority fails its pending requests before the watchdog has a result.
+            // On REQUEST_TIMED_OUT, check the cluster for the cause: a controller that has just lost its majority fails its pending
+            // requests before the watchdog has a result.
             Err(failure) if failure.0.contains(ErrorCode::RequestTimedOut.message()) => {
                 self.check().await.map_err(|cause| Failure(format!("{failure}\n{cause}")))?;
                 Err(failure)

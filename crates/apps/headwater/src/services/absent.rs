@@ -1,4 +1,4 @@
-//! The items of `hosted.rs` for a build without services.
+//! Stubs for the API of `hosted.rs`, used when the binary is built without services.
 
 use std::io;
 use std::path::Path;
@@ -131,7 +131,8 @@ pub fn run_child() -> Result<(), Failure> {
     refusal()
 }
 
-/// Does nothing. State left by another build carries its cluster id, so a build with services discards it later.
+/// A no-op in builds without the services. Any service state left by another build is tagged with its cluster id, so a build with
+/// services discards it later.
 pub fn delete_state(_: &Path) -> io::Result<()> {
     Ok(())
 }

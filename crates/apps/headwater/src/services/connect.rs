@@ -1,4 +1,5 @@
-//! The binary's part of Kafka Connect: reading files, and the log that `/admin/loggers` changes.
+//! The Kafka Connect support that the `headwater` binary supplies: reading configuration files, and applying the log levels set through
+//! `/admin/loggers`.
 
 use std::path::Path;
 use std::sync::LazyLock;

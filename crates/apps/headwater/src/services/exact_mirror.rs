@@ -18,7 +18,7 @@ use crate::terminal::{OutputFormat, Reporter};
 const REPLICATION_FACTOR: &str = "replication.factor";
 const SETTINGS: [&str; 5] = ["topics", "topics.exclude", "groups", "groups.exclude", REPLICATION_FACTOR];
 
-/// `source` and `target` are client properties.
+/// Runs `headwater mirror --exact`. `source` and `target` are the client properties for the two clusters.
 pub fn run_exact_mirror(
     source: Properties,
     target: Properties,

@@ -1,4 +1,4 @@
-//! The services of a build that has them.
+//! Runs the platform services, in a build with the `services` feature.
 
 use std::io;
 use std::path::Path;
@@ -81,7 +81,8 @@ impl Bound {
     }
 }
 
-/// Runs the named services in this process until a signal. `directory` gives the default of their directory from their port.
+/// Runs the named services in this process until a shutdown signal. `directory` maps the bound port to the services' default data
+/// directory.
 pub fn run(
     mut plan: Plan,
     names: &[String],

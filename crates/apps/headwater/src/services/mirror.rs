@@ -1,4 +1,4 @@
-//! The mirror's connectors in a worker of their own, and the reports of their progress.
+//! Runs the mirroring connectors in a dedicated Connect worker, and reports their progress.
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -14,11 +14,12 @@ use crate::terminal::{self, OutputFormat};
 
 /// The least time between two reports in which only the counts differ.
 pub(super) const REPORT_INTERVAL: Duration = Duration::from_secs(5);
-/// `--until-ready` fails after this many consecutive checks that need the user, because one check is not an atomic snapshot.
+/// `--until-ready` fails after this many consecutive status checks that report a problem needing user action. One check is not enough,
+/// because it is not an atomic snapshot.
 const MAX_BLOCKED_CHECKS: usize = 6;
 
-/// Runs until a signal or a failure, or with `until_ready` until consumers can switch. `source` and `target` are client properties.
-/// Returns whether consumers could switch at the end.
+/// Mirrors a cluster until a signal or a failure, or with `until_ready` until consumers can switch to the target cluster. `source` and
+/// `target` are client properties. Returns whether consumers could switch at the end.
 pub fn run_mirror(
     source: Properties,
     target: Properties,
@@ -141,7 +142,7 @@ impl Reporter {
             OutputFormat::Json => as_json(status),
             OutputFormat::Text => as_text(status, &last),
         };
-        // The mirror continues if its output is closed.
+        // Ignore write errors, so that mirroring continues if standard output is closed.
         let _ = writeln!(std::io::stdout(), "{report}");
         self.last = Some((Instant::now(), status.clone()));
     }
@@ -175,7 +176,7 @@ pub(super) fn counts(topics: usize, partitions: usize, total: i64, lag: i64) -> 
     }
 }
 
-/// The counts, and a line for each change since `last`.
+/// Formats the mirror's progress counts, and one line for each status change since the `last` report.
 fn as_text(status: &Status, last: &Status) -> String {
     let progress = &status.progress;
     let mut lines = vec![counts(progress.topics, progress.partitions, progress.total, progress.lag)];

@@ -204,7 +204,7 @@ pub enum Demand {
 
 /// `DIR.services`. It is not inside the log directory, where Kafka refuses directories that are not partitions.
 pub fn directory_beside(log_directory: &Path) -> PathBuf {
-    // Resolve `.` and symbolic links, so that `reset` derives the same name.
+    // Canonicalize the log directory's path, so that `headwater reset` derives the same services directory however the path was written.
     let whole = log_directory.canonicalize().or_else(|_| std::path::absolute(log_directory));
     let mut name = whole.as_deref().unwrap_or(log_directory).components().as_path().as_os_str().to_owned();
     name.push(".services");

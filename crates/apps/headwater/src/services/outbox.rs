@@ -1,4 +1,4 @@
-//! The outbox relay as a connector of its own worker.
+//! Runs the outbox relay as a connector in a dedicated, embedded Connect worker.
 
 use headwater_client::config::Properties;
 use headwater_connector_outbox::{command_properties, table_definition};

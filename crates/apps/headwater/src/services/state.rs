@@ -1,6 +1,7 @@
 //! The topics, groups and transactional ids in which the services keep their state.
 //!
-//! A node without services protects them too, so this does not use the services' crates. A test compares the defaults with theirs.
+//! These names are defined here and not imported from the service crates, because a node built without services must protect them too. A
+//! test checks that both define the same defaults.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,8 @@ pub const SCHEMAS_TOPIC: &str = "headwater.registry.kafkastore.topic";
 /// because group lists must show them.
 const SINK_GROUPS: &str = "connect-*";
 
-/// A setting, and the names that follow from it. In a name, `{}` is the setting's value, and `*` at the end makes it a prefix.
+/// A service setting, and the topic, group and transactional id names derived from it. In a name template, `{}` is the setting's value,
+/// and a trailing `*` marks a prefix.
 pub(super) struct Row {
     pub setting: &'static str,
     pub default: Option<&'static str>,
@@ -43,8 +45,8 @@ pub(super) const ROWS: &[Row] = &[
 ];
 
 impl Row {
-    /// The resource names for both the configured and the default value, because the default resources keep their records after the
-    /// setting has changed.
+    /// The names of the ACL resources, such as topics or groups, that a service derives from this setting. Covers both the configured and
+    /// the default value, because the default resources keep their records after the setting is changed.
     fn names(&self, kind: AclResourceType, settings: &Properties) -> Vec<String> {
         let configured =
             settings.get(self.setting).map(|value| value.trim()).filter(|value| !value.is_empty());
@@ -54,7 +56,7 @@ impl Row {
     }
 }
 
-/// Adds the state of services with these settings to a node's `headwater.acl.protected.*`.
+/// Adds the names of the services' internal topics, groups and transactional ids to a node's `headwater.acl.protected.*` settings.
 pub fn protect(settings: &Properties, node: &mut Properties) {
     for (kind, setting) in ProtectedResources::SETTINGS {
         let mut names: Vec<String> = ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
@@ -63,7 +65,7 @@ pub fn protect(settings: &Properties, node: &mut Properties) {
     }
 }
 
-/// The entries of `headwater.acl.protected.*` that these settings add to the default names.
+/// The non-default resource names that the services use with these settings, as `headwater.acl.protected.*` lists.
 pub fn configured_names(settings: &Properties) -> Properties {
     let mut lists = Properties::new();
     for (kind, setting) in ProtectedResources::SETTINGS {
@@ -93,20 +95,22 @@ impl Owners {
             let service = row.setting.split('.').nth(1).unwrap_or_default();
             (service, NameList::parse(&row.names(kind, &Properties::new()).join(",")))
         };
-        // Users write this topic with their own credentials, so it is internal but not protected.
+        // Users write the redrive ledger topic with their own credentials, so it is listed as internal but is not protected.
         let redrive = ("redrive", NameList::parse(headwater_redrive::LEDGER_TOPIC));
         let tiers = ("tiered storage", NameList::parse(headwater_base::config::remote::METADATA_TOPIC));
         Self(ROWS.iter().map(owned).chain([redrive, tiers]).collect())
     }
 
-    /// A service such as `registry`, or a query such as `query DELAYS`. `None` for a name of the user's.
+    /// The owner of an internal resource name: a service such as `registry`, or a query such as `query DELAYS`. `None` for a user's own
+    /// resource.
     pub fn find(&self, name: &str) -> Option<String> {
         let (service, _) = self.0.iter().find(|(_, names)| names.contains(name))?;
         Some(query_in(name).map_or_else(|| (*service).to_owned(), |query| format!("query {query}")))
     }
 }
 
-/// `DELAYS` for names that begin like `_headwater-sql-default_-1-CTAS_DELAYS_0`.
+/// Extracts the name of a SQL query's output from an internal topic or group name: `DELAYS` from
+/// `_headwater-sql-default_-1-CTAS_DELAYS_0`.
 fn query_in(name: &str) -> Option<&str> {
     let parts = name.strip_prefix("_headwater-sql-")?.split('-');
     let id = parts.skip(1).skip_while(|part| part.parse::<u64>().is_err()).nth(1)?;

@@ -1,4 +1,4 @@
-//! The table of services. A new service is a row here.
+//! The list of services that the binary can run. To add a service, add it to `SERVICES`.
 
 use std::path::Path;
 
@@ -47,7 +47,7 @@ pub fn table() -> Vec<&'static Service> {
     SERVICES.to_vec()
 }
 
-/// A service with bugs, with which tests show that the node survives them. Release builds do not have it.
+/// A test service that crashes on request, to show that the node survives a crash of its services. It is not in release builds.
 #[cfg(debug_assertions)]
 mod crashes {
     use std::hint::black_box;

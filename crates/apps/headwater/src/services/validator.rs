@@ -1,8 +1,8 @@
 //! The broker's schema validation: the registry's state (`headwater-subjects`) and its codecs (`headwater-schema`).
 //!
-//! A value needs a schema that its subject has, also in a soft-deleted version: running producers keep their ids. A key
-//! needs one only if the subject `TOPIC-key` exists, because most topics with schemas have plain keys. Only one
-//! context counts for a subject, so a subject of the same name in another context does not get a record past its rules.
+//! A record value must use a schema registered under its subject. Soft-deleted versions count, because running producers cache schema
+//! ids. Keys are validated only if the subject `TOPIC-key` exists, because most topics with schemas have plain keys. A subject is
+//! resolved in one registry context only, so a subject of the same name in another context cannot bypass validation.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -112,7 +112,8 @@ struct Check<'a> {
     topic: &'a str,
     strategy: SubjectNameStrategy,
     checks_keys: bool,
-    /// For values and for keys, the codec of each prefix that was accepted: the id and, for Protobuf, the message.
+    /// Caches, separately for values and keys, the codec of each accepted wire-format prefix: the schema id and, for Protobuf, the
+    /// message indexes.
     accepted: [BTreeMap<Vec<u8>, RecordCodec>; 2],
 }
 
@@ -140,7 +141,8 @@ impl Check<'_> {
     fn part(&mut self, is_key: bool, data: &[u8], record: &Record<'_>) -> Result<(), Violation> {
         let name = if is_key { KEY_ID_HEADER } else { VALUE_ID_HEADER };
         let header = record.headers().filter(|it| it.key == name.as_bytes()).last().and_then(|it| it.value);
-        // No accepted prefix starts with another, so the only possible match is the greatest one that sorts at or before the record.
+        // Look up the record's schema id prefix among those already accepted. None of them starts with another, so only the greatest one
+        // that sorts at or before these bytes can match.
         let framed = header.unwrap_or(data);
         let up_to_it = (Bound::Unbounded, Bound::Included(framed));
         let known = self.accepted[usize::from(is_key)].range::<[u8], _>(up_to_it).next_back();
@@ -158,7 +160,7 @@ impl Check<'_> {
         outcome
     }
 
-    /// The codec and the record of a frame whose schema belongs to the right subject.
+    /// Checks that the schema of a serialized key or value belongs to the expected subject, and returns its codec and the payload.
     fn open<'d>(&self, is_key: bool, frame: &Frame<'d>) -> Result<(RecordCodec, &'d [u8]), Violation> {
         let strategy = if is_key { SubjectNameStrategy::Topic } else { self.strategy };
         let subject = |record_name: Option<&str>| {
@@ -176,8 +178,8 @@ impl Check<'_> {
             .first()
             .ok_or_else(|| Violation::Unregistered(format!("schema {id} is not registered")))?;
         let open = |entry: &Entry| self.validator.codec(&self.registry, entry)?.open(frame).map_err(invalid);
-        // Load the schema before the subject check only if the subject depends on its record name, so that no error reveals the fields
-        // of another topic's schema.
+        // Determine the subject without compiling the schema, unless the subject is derived from the schema's record name. An error could
+        // otherwise reveal the fields of another topic's schema.
         let unnamed = || Violation::Invalid(format!("schema {id} has no name from which to make a subject"));
         let subject = match known_subject {
             Some(subject) => subject,

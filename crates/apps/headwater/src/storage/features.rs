@@ -19,9 +19,9 @@ const DEAD_LETTERS_SINCE: i16 = 31;
 const STREAMS_VERSION: &str = "streams.version";
 /// The first `metadata.version` with which a new cluster gets streams groups.
 const STREAMS_GROUPS_SINCE: i16 = 29;
-/// The feature that verifies every part of a transaction (KIP-890).
+/// The name of the feature that selects the transaction protocol version (KIP-890).
 const TRANSACTION_VERSION: &str = "transaction.version";
-/// The first `metadata.version` with which a new cluster gets the second transaction protocol.
+/// The first `metadata.version` with which a new cluster gets `transaction.version` 2 (KIP-890).
 const SECOND_PROTOCOL_SINCE: i16 = 24;
 /// The first `metadata.version` with which a new cluster gets eligible leader replicas.
 const ELIGIBLE_LEADERS_SINCE: i16 = 26;
@@ -57,8 +57,8 @@ impl Levels {
         eligible_leader_replicas: 1,
     };
 
-    /// For the single node of `headwater start`. It gets eligible leader replicas when it grows to three nodes; until then
-    /// `--override` can change `min.insync.replicas`.
+    /// The initial feature levels of a single node from `headwater start`. Eligible leader replicas stay disabled until the cluster grows
+    /// to three nodes, so that `--override` can still change `min.insync.replicas`.
     pub const SINGLE_NODE: Levels = Levels { eligible_leader_replicas: 0, ..Self::DEFAULT };
 
     /// Parses the feature levels from `--release-version` and `--feature`.

@@ -19,7 +19,7 @@ pub fn if_new(
     for directory in storage::directories(config) {
         match storage::read_meta_properties(Path::new(&directory)) {
             Ok(found) => is_new &= found.is_none(),
-            // An unreadable directory must not be treated as new. The node handles the error when it starts.
+            // Do not treat an unreadable directory as new, which would format it. The node handles the error when it starts.
             Err(_) => is_new = false,
         }
     }
@@ -38,7 +38,7 @@ pub fn if_new(
     with_voters(config, cluster_id, voters, levels, cluster_level)
 }
 
-/// Formats the directories of one of a dynamic quorum's first voters, or with `None` those of any other node.
+/// Formats a node's directories. `initial_voters` is set for a founding voter of a dynamic quorum, and is `None` for any other node.
 pub fn with_voters(
     config: &NodeConfig,
     cluster_id: &str,

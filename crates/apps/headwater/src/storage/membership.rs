@@ -1,6 +1,7 @@
 //! The members of a cluster according to one node's copy of the metadata log, for commands that cannot ask the cluster.
 //!
-//! The copy may be outdated, and may end with records that were never committed. It serves warnings and checks before a start.
+//! A node's local copy of the metadata log may be outdated, and may end with uncommitted records. It is used for warnings and checks
+//! before startup.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -54,7 +55,7 @@ impl Membership {
         all.into_iter().filter(|id| *id != self.node_id).collect()
     }
 
-    /// Applies the batches of a file, and returns the base offset of the last one.
+    /// Applies the batches of a metadata log or snapshot file, and returns the base offset of the last batch.
     fn replay(&mut self, file: &Path) -> Option<i64> {
         let bytes = std::fs::read(file).ok()?;
         let mut last_offset = None;

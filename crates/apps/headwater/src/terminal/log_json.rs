@@ -55,7 +55,7 @@ impl Object {
 
     fn number(&mut self, name: &str, value: impl fmt::Display) {
         self.name(name);
-        // Writing to a string does not fail.
+        // Ignore the result, because writing to a `String` cannot fail.
         let _ = write!(self.text, "{value}");
     }
 

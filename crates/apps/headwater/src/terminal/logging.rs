@@ -100,7 +100,8 @@ fn install<S: Subscriber + Send + Sync + 'static>(
     tracing::subscriber::set_global_default(lines.with(layer))
         .map_err(|error| Failure(format!("logging cannot start: {error}")))?;
     let change = Box::new(move |targets| {
-        // Reloading fails only if the subscriber has been dropped, and then nothing is logged.
+        // Ignore a failure to reload the log filter: it only happens after the tracing subscriber is dropped, when nothing is logged
+        // anyway.
         let _ = handle.reload(targets);
     });
     let _ = RUNNING.set(Running { targets, arguments, change });

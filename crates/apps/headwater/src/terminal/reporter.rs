@@ -14,7 +14,7 @@ pub struct Reporter {
 }
 
 impl Reporter {
-    /// With JSON, standard output has only the result.
+    /// Creates a progress reporter. It is silent with the JSON format, so that standard output has only the result.
     pub fn new(format: OutputFormat) -> Self {
         Self { console: Console::standard(), progress: None, is_silent: format == OutputFormat::Json }
     }
@@ -25,7 +25,7 @@ impl Reporter {
 
     fn line(&mut self, text: &str) {
         self.end_progress();
-        // The work goes on if standard output is closed.
+        // Ignore write errors, so that the operation continues if standard output is closed.
         let _ = std::io::Write::write_all(&mut std::io::stdout(), format!("{text}\n").as_bytes());
     }
 
@@ -39,7 +39,7 @@ impl Reporter {
 impl Observer for Reporter {
     fn say(&mut self, sentence: &str) {
         if !self.is_silent {
-            // Group ids and transactional ids can hold control characters.
+            // Replace control characters, which group ids and transactional ids can contain.
             self.line(&sentence.replace(|it: char| it.is_control() && it != '\n', "\u{fffd}"));
         }
     }

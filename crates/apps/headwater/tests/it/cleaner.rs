@@ -9,7 +9,7 @@ use crate::client::{Client, now_ms};
 use crate::configuration::{TOPIC, alter};
 use crate::node::{Node, TestDir, log_of};
 
-/// Each batch has the same ten keys.
+/// Produces `batches` batches, each with the same ten keys.
 fn fill(client: &mut Client, topic: &str, batches: usize) {
     for round in 0..batches {
         let mut builder = BatchBuilder::new(BatchOptions::default());

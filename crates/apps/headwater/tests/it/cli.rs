@@ -183,7 +183,8 @@ fn connections_are_limited_by_address() {
         stream.set_read_timeout(Some(Duration::from_millis(300))).unwrap();
         stream
     };
-    // A read times out on an accepted connection, and ends at once on a refused one.
+    // Tell accepted connections from refused ones with a read: it times out on an accepted connection, and returns at once on a refused
+    // one.
     let is_open = |stream: &mut TcpStream| match stream.read(&mut [0]) {
         Ok(0) => false,
         Ok(_) => panic!("nothing was asked"),

@@ -14,7 +14,7 @@ use crate::client::Client;
 use crate::node::{Node, TestDir};
 
 const TOPIC: &str = "replicated";
-/// The timeout is long, because failure detection is slow on a busy machine.
+/// The timeout for waiting on a cluster state. It is long, because failure detection is slow on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
 const LOOK: Duration = Duration::from_millis(50);
 
@@ -156,7 +156,7 @@ fn check(cluster: &Cluster, leaders: &[(i32, Vec<i32>)], written: &ProducedRecor
         let wanted = written.get(&partition).map(Vec::as_slice).unwrap_or_default();
         assert_eq!(found.len(), wanted.len(), "partition {partition}");
         for ((offset, value), (told, written)) in found.iter().zip(wanted) {
-            // A retried produce request may be acknowledged without an offset.
+            // Accept an acknowledged offset of -1, because a retried produce request may be acknowledged without an offset.
             assert!(
                 value == written && [*offset, -1].contains(told),
                 "partition {partition}, offset {offset}"

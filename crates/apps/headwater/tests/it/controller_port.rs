@@ -10,7 +10,8 @@ fn controller(folder: &TestDir) -> SocketAddr {
         let log = log_of(folder);
         let found =
             log.lines().rev().find_map(|line| line.split("CONTROLLER://").nth(1)?.split(['"', ',']).next());
-        // The node logs the address shortly after binding it, and the log also has the line of an earlier start.
+        // Use the logged controller address only if it accepts connections: the node logs it shortly after binding, so the last line may
+        // still be from an earlier start.
         if let Some(address) = found.map(|it| it.parse().unwrap()).filter(|it| TcpStream::connect(it).is_ok())
         {
             return address;
@@ -35,7 +36,7 @@ fn the_controllers_port_is_kept_with_the_data() {
     let beside = Node::start(&other);
     assert_eq!(started(&folder), first);
     assert_ne!(controller(&other), first, "two nodes on one machine");
-    // Simulate the data of a release that did not store the port.
+    // Delete the controller port file, to simulate a data directory from a release that did not write it.
     std::fs::remove_file(folder.path().join("data/.headwater_controller_port")).unwrap();
     let now = started(&folder);
     assert_eq!(started(&folder), now);

@@ -30,7 +30,7 @@ impl Demo {
         demo
     }
 
-    /// Waits for the end of every process that has the demo's standard error.
+    /// Reads the demo's standard error to its end, which blocks until the demo and all its child processes have exited.
     fn log(&mut self) -> String {
         let mut log = String::new();
         self.process.stderr.take().unwrap().read_to_string(&mut log).unwrap();

@@ -104,7 +104,7 @@ fn input_before_ctrl_c_is_produced() {
     let server = node.address.to_string();
     let mut producer = Command::new(env!("CARGO_BIN_EXE_headwater"));
     producer.args(["kafka-console-producer", "--topic", "typed", "--bootstrap-server", &server]);
-    // The producer lingers for longer than the test waits.
+    // Set `linger.ms` longer than the test waits, so that records stay buffered in the producer.
     producer.args([
         "--command-property",
         "linger.ms=60000",

@@ -21,7 +21,7 @@ fn file(folder: &TestDir, name: &str, text: &str) -> String {
 
 #[test]
 fn a_port_that_cannot_serve_the_client_is_named() {
-    // On a shared node, a connection of an earlier command could close late and free a slot.
+    // Test the connection limit on a separate node: on a shared one, an earlier command's connection could close late and free a slot.
     let limited_directory = TestDir::new();
     let limited = Node::start_with(&limited_directory, &["max.connections.per.ip=8"]);
     let folder = TestDir::new();
@@ -137,7 +137,7 @@ fn a_cluster_that_loses_nodes_says_which() {
     says(&ended(consumer).1, &["partition only-0, with replicas on node 3, has no leader"]);
 
     user.kill("node-2");
-    // The leader of the quorum may not have noticed yet.
+    // The command must report the missing controller even if the quorum leader has not yet noticed that it lost its majority.
     user.refused("topics create u", "no controller: nodes 2 and 3 are down");
     for command in ["cluster remove 3", "consume only"].map(|words| user.spawn(words)) {
         let (is_ok, said) = ended(command);
@@ -159,7 +159,7 @@ fn a_cluster_that_loses_nodes_says_which() {
 
 #[test]
 fn an_empty_node_at_a_voters_address_does_not_become_a_second_cluster() {
-    // As on separate machines, neither user sees the nodes of the other.
+    // Use two test users to simulate separate machines: neither can discover the other's local nodes.
     let (user, other) = (User::new(), User::new());
     let first = "start --background --listen HOST:21721 --controller-port 21731";
     says(&other.ok(first), &["a new cluster was created"]);
@@ -169,7 +169,8 @@ fn an_empty_node_at_a_voters_address_does_not_become_a_second_cluster() {
     other.kill("");
     user.until("topics create t -r 2", "Created");
     other.ok("reset --yes");
-    // The directory is formatted at another address, as by `storage format`, so only the running node can detect the conflict.
+    // Format the data directory by starting at another address, as `storage format` would. The conflict with the existing cluster's voter
+    // address can then be detected only once the node runs.
     other.ok("start --background --listen HOST:21724");
     other.ok("stop");
     ended(other.spawn(first));
@@ -178,7 +179,7 @@ fn an_empty_node_at_a_voters_address_does_not_become_a_second_cluster() {
     other.ok("reset --yes");
     other.refused(first, "would create a second cluster");
 
-    // A node with topics keeps running, and both sides warn.
+    // A node that already has topics keeps running at the address of another cluster's voter, and both clusters log a warning.
     other.ok("start --background --listen HOST:21724 --topic kept");
     other.ok("stop");
     other.ok(first);
@@ -221,7 +222,8 @@ fn a_cluster_is_finished_secured_and_shrunk() {
 #[test]
 fn run_starts_a_secured_cluster() {
     let user = User::new();
-    // After a write with acks=all, every broker has the topic. Automatic creation would give it only one partition.
+    // Produce with acks=all before describing the topic, so that every broker knows it. An auto-created topic would have only one
+    // partition.
     let script = format!(
         "echo $BOOTSTRAP_SERVERS; echo a | {0} produce t --command-config $HEADWATER_CLIENT_CONFIG; \
          {0} topics describe --command-config $HEADWATER_CLIENT_CONFIG",

@@ -99,7 +99,7 @@ fn p4_nested_empty_arrays_are_charged_for_what_they_decode_to() {
     body.extend_from_slice(&[0, 0, 0, 1, 1, 0]);
     let mut hostile = node.client();
     hostile.send_raw(&raw_frame(ApiKey::CreateTopics, 5, &body)).unwrap();
-    // The node may reject the request or respond for each topic, but it must stay healthy.
+    // Ignore the response: the node may reject the request or return a result per topic, but it must keep serving other clients.
     let _ = hostile.receive();
     assert!(healthy.is_served());
     let grown = node.resident_kib().saturating_sub(before);
@@ -113,7 +113,7 @@ fn p5_a_million_tagged_fields_are_not_kept() {
     let mut healthy = node.client();
     assert!(healthy.is_served());
     let before = node.resident_kib();
-    // ApiVersions v3: two names, then a million fields of no bytes, with growing tags.
+    // Build an ApiVersions v3 body: the client's software name and version, then a million empty tagged fields with ascending tags.
     let mut body = vec![2, b'a', 2, b'1', 0xC0, 0x84, 0x3D];
     for tag in 0..1_000_000u32 {
         let mut rest = tag;

@@ -14,7 +14,7 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use crate::client::{Client, frame};
 use crate::node::{Node, TestDir, log_of};
 
-/// Longer than a normal response takes.
+/// How long to wait before concluding that a request gets no response; longer than a normal response takes.
 const MOMENT: Duration = Duration::from_millis(400);
 
 /// Sends a request without waiting for the response.
@@ -105,7 +105,7 @@ fn e1_an_address_with_too_many_connections_is_refused() {
     }
     assert!(clients.iter_mut().all(Client::is_served));
     clients.pop();
-    // The node notices the closed connection asynchronously.
+    // Retry until a new connection is served, because the node notices the closed connection asynchronously.
     let begun = Instant::now();
     loop {
         let mut next = node.client();

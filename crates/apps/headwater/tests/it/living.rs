@@ -89,7 +89,7 @@ fn a_node_lives_in_the_background() {
     let (code, again) = home.run("start --background --listen 127.0.0.1:0");
     assert!(code == 1 && again.contains("A node runs on"), "{again}");
 
-    // A node owned by a test runs too. Commands select it only if it is named.
+    // Also start an ephemeral test node. Commands must select it only if it is named explicitly.
     let (mut test, other) = home.ephemeral("--with-parent");
     let (_, listed) = home.run("list");
     assert!(listed.contains(&port) && listed.contains("of a test"), "{listed}");
@@ -137,7 +137,7 @@ fn nothing_is_left_of_a_node_for_a_test() {
     assert_eq!(killed.wait().unwrap().signal(), Some(9));
     wait_until("its folder and port file go", || home.is_clean());
 
-    // SIGHUP, as when the terminal is closed.
+    // An ephemeral node must also stop and remove its files on SIGHUP, which it gets when its terminal is closed.
     let (mut closed, _) = home.ephemeral("");
     signal("-HUP", closed.id());
     assert!(closed.wait().unwrap().success() && home.is_clean());
@@ -223,7 +223,7 @@ fn a_command_ends_with_its_runner() {
     killed.kill().unwrap();
     killed.wait().unwrap();
     wait_until("the node's folder goes", || home.is_clean());
-    // The command survives its killed parent, as it would under a shell.
+    // Stop the child command, which survives its killed parent as it would under a shell.
     let command = fs::read_to_string(home.path("pid")).unwrap();
     signal("-TERM", command.trim().parse().unwrap());
 }

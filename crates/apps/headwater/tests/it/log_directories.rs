@@ -95,7 +95,7 @@ fn new_partitions_go_to_the_directory_with_the_fewest() {
     assert_eq!(lying(&mut node.client(), "b"), before);
 }
 
-/// Background tasks write files by path, while a topic deletion removes those paths.
+/// Deleting a topic must not break concurrent flushes and checkpoints, which write files by the paths that the deletion removes.
 #[test]
 fn topics_can_be_deleted_during_flushes_and_checkpoints() {
     let folder = TestDir::new();
@@ -361,7 +361,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
 fn concurrent_moves_are_limited_by_the_thread_setting() {
     let folder = TestDir::new();
     let dirs = [path(&folder, 0), path(&folder, 1)].join(",");
-    // Controlled shutdown is disabled too. The data must still be complete after a stop.
+    // Allow one move at a time. Also disable controlled shutdown, to check that the data is still complete after a stop without it.
     let file = [
         &format!("log.dirs={dirs}"),
         "num.replica.alter.log.dirs.threads=1",
@@ -392,7 +392,8 @@ fn concurrent_moves_are_limited_by_the_thread_setting() {
     assert_eq!(place_of(&mut client, "u"), "d0");
 }
 
-/// After a kill, unsynced data must be synced before it is visible again.
+/// After a kill, startup must sync every unsynced log before serving its records, even if there are more logs than the open file limit
+/// allows.
 #[test]
 fn e5_a_start_gets_through_with_more_unsynced_logs_than_files_may_be_open() {
     let folder = TestDir::new();

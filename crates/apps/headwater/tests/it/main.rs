@@ -1,6 +1,6 @@
 //! End-to-end tests, which start the binary as a process, connect to it over sockets, and kill it.
 //!
-//! Tests named after a case of the reliability list (`p1_…`, `r6_…`, `d15_…`) show that case's expected result.
+//! A test name prefix such as `p1_`, `r6_` or `d15_` identifies the documented failure case whose expected result the test checks.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod address_families;

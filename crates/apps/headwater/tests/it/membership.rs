@@ -30,7 +30,7 @@ impl User {
         Self { folder: TestDir::new(), host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string() }
     }
 
-    /// A user whose address no other test of this process has, so that any port is free.
+    /// Creates a test environment with a loopback IP address that no other test in this process uses, so that it can bind fixed ports.
     pub fn with_own_address() -> Self {
         static NEXT: AtomicU8 = AtomicU8::new(128);
         let [.., middle, low] = std::process::id().to_be_bytes();
@@ -77,7 +77,7 @@ impl User {
 
     /// Waits until the brokers at these ports have all metadata that one of them has now, because a command may read from any of them.
     pub fn wait_for_metadata(&self, ports: RangeInclusive<u16>) {
-        // The epoch of the features is the offset of the broker's metadata.
+        // Read a broker's metadata offset from its finalized features epoch, which equals that offset.
         let offset = |port: u16| {
             let mut client = Client::connect(format!("{}:{port}", self.host).parse().unwrap());
             finalized(&mut client, "metadata.version").1
@@ -162,7 +162,8 @@ fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
     };
     start("--data start-killed --listen HOST:21001");
     let before = contents(21001);
-    // The release that wrote the archive stored this group in another partition of `__consumer_offsets`.
+    // The group's offsets must still be found, although the earlier release that wrote this test data stored them in a different
+    // partition of `__consumer_offsets`.
     assert_eq!(before.iter().filter(|line| line.starts_with("classic-group")).count(), 3);
     says(
         &start("--data second --listen HOST:21002 --join HOST:21001"),
@@ -243,7 +244,7 @@ fn two_nodes_serve_without_the_one_that_stopped_last() {
     user.status(SAFE);
     user.ok("stop 21061");
     user.ok("stop 21062");
-    // Without a quorum, no controller records that node 3 is down.
+    // Kill node 3 last. The quorum is already lost, so no controller records that it is down.
     user.kill("node-3");
     let start = |id| user.spawn(&format!("start --background --data headwater-cluster/node-{id}"));
     drop([1, 2].map(start).map(succeeded));

@@ -164,7 +164,8 @@ fn a_rolling_restart_waits_for_each_node_and_leaders_return() {
     user.until("cluster balance", "The cluster is balanced.");
 }
 
-/// A node at port 9092 with a backup that has an aborted transaction, two runs, and a group, and an empty node at 9093.
+/// Starts a source node on port 9092 and an empty node on 9093. The source has an aborted transaction and a consumer group, and is backed
+/// up twice.
 fn backed_up() -> User {
     let user = User::with_own_address();
     user.ok("start --data old --listen HOST:9092 --background");
@@ -208,7 +209,7 @@ fn a_restore_that_is_killed_and_repeated_equals_the_original() {
     says(&user.ok("restore saved -b HOST:9093"), &["3,000", "Nothing was changed"]);
     assert!(!user.ok("topics -b HOST:9093").contains("orders"));
 
-    // A quota makes the first run slow.
+    // Slow down the first restore with a producer quota, so that it can be killed before it finishes.
     let slow = "kafka-configs --bootstrap-server HOST:9093 --alter --entity-type clients --entity-name slow";
     user.ok(&format!("{slow} --add-config producer_byte_rate=100000"));
     std::fs::write(user.folder.path().join("slow"), "client.id=slow\n").unwrap();
@@ -216,7 +217,7 @@ fn a_restore_that_is_killed_and_repeated_equals_the_original() {
     user.until("consume orders -n 1 -b HOST:9093", "\0\0\0");
     first.kill().unwrap();
     assert!(!first.wait().unwrap().success());
-    // Requests that the killed run had sent must not arrive during the next one.
+    // Restart the broker, so that in-flight requests of the killed restore cannot arrive during the next restore.
     user.ok("stop 9093");
     user.ok("start --data new --listen HOST:9093 --background");
     says(&user.ok("restore saved --execute -b HOST:9093"), &["Restored 1 topic with 3,000 records."]);
@@ -224,7 +225,7 @@ fn a_restore_that_is_killed_and_repeated_equals_the_original() {
     for name in [partition("orders", 0), partition("orders", 1)] {
         assert!(contents(&user, 9093, &name) == contents(&user, 9092, &name), "{name}");
     }
-    // The aborted record and its marker leave a gap.
+    // The aborted record and its transaction marker leave a gap in the offsets.
     assert_eq!(committed(&user, 9093), [70, 1_500]);
     let at = |port, offset| {
         read(&user, port, &partition("orders", 0)).into_iter().find(|it| it.0 == offset).unwrap().1

@@ -15,7 +15,7 @@ use crate::node::{Node, TestDir};
 
 #[test]
 fn p8_unread_responses_mute_the_connection_and_keep_their_order() {
-    // The responses total twice the allowed growth of the node's memory.
+    // Send enough requests that the responses total twice the memory growth that the test allows.
     const REQUESTS: i32 = 25_000;
     let folder = TestDir::new();
     let node = Node::start(&folder);
@@ -78,7 +78,8 @@ fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
     let mut client = node.client();
     client.create_topic("t", PARTITIONS, &[]);
     let all: Vec<_> = (0..PARTITIONS).map(|partition| (partition, batch(&["x"]))).collect();
-    // One request for all partitions, whose files an I/O thread creates, immediately followed by one for only the last partition.
+    // Pipeline a Produce to all new partitions, which waits for an I/O thread to create their files, and a Produce to only the last
+    // partition. The second must not overtake the first.
     let mut sent = Vec::new();
     for _ in 0..ROUNDS {
         sent.push(client.send(ApiKey::Produce, 9, &produce_request("t", 1, &all)));

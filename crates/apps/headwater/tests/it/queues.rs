@@ -63,7 +63,7 @@ fn brokers_with_only_cluster_action_write_dead_letters_to_each_other() {
     user.ok(&format!(
         "{create} dlq.jobs --replica-assignment 1 --config errors.deadletterqueue.group.enable=true"
     ));
-    // Brokers and clients are all anonymous. With this ACL they lose WRITE on the topic.
+    // Brokers and clients are all `User:ANONYMOUS`. Giving the dead-letter topic a READ-only ACL removes their WRITE permission on it.
     user.ok(&format!(
         "kafka-acls {SERVER} --add --allow-principal User:ANONYMOUS --operation Read --topic dlq.jobs"
     ));

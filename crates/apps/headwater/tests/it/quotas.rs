@@ -1,5 +1,5 @@
-//! What quotas do to clients of a whole node (cases E2 and E4). One rate is measured here, the others in the broker's
-//! tests, in virtual time.
+//! End-to-end tests of client quotas on a real node (cases E2 and E4). Only one throttled rate is measured here; the broker's tests
+//! measure the others in virtual time.
 
 use std::io::ErrorKind;
 use std::time::{Duration, Instant};
@@ -67,7 +67,7 @@ fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
     let metrics = node.metrics(&folder);
     let mut neighbour = node.client();
     neighbour.create_topic("t", 1, &[]);
-    // At one byte a second, a kilobyte throttles a client for a quarter of an hour.
+    // Set quotas of one byte per second, so that transferring one kilobyte throttles a client for over 15 minutes.
     set(&node, &[("client-id", Some("writer"))], "producer_byte_rate", 1.0);
     set(&node, &[("user", Some("ANONYMOUS")), ("client-id", Some("reader"))], "consumer_byte_rate", 1.0);
     let (mut writer, mut reader) = (node.client(), node.client());
@@ -88,7 +88,7 @@ fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
         &[("resource", "Produce"), ("clientId", "writer")][..],
         &[("resource", "Fetch"), ("user", "ANONYMOUS"), ("clientId", "reader")],
     ] {
-        // The rate is the mean of the recent windows, so it may be 0 again on a very slow machine.
+        // Accept a byte rate of 0: it is the mean of the recent quota windows, and may have dropped again on a very slow machine.
         assert!(seen.get("kafka_server_quota_byte_rate", labels) >= 0.0);
         assert!(seen.find("kafka_server_quota_throttle_time", labels).is_some());
     }
@@ -125,7 +125,7 @@ fn a_client_over_its_request_quota_is_throttled() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
-    // One microsecond of request time per second.
+    // Set a request quota of one microsecond per second, which any client exceeds.
     set(&node, &[("client-id", None)], "request_percentage", 0.000_1);
     let mut client = node.client();
     let throttle_ms = (0..1_000).map(|_| write(&mut client, "busy", "t")).find(|time_ms| *time_ms > 0);
@@ -155,8 +155,8 @@ fn e4_changes_beyond_a_quota_are_refused() {
         (50_000..=99_000).contains(&throttle_ms),
         "9.9 partitions at one in ten seconds: {throttle_ms} ms"
     );
-    // That connection is muted for 90 seconds. A request version that predates THROTTLING_QUOTA_EXCEEDED succeeds, with a throttle
-    // time.
+    // Use a new connection, because the throttled one is muted for 90 seconds. A request version that predates THROTTLING_QUOTA_EXCEEDED
+    // succeeds, with a throttle time.
     let mut client = node.client();
     let request = DeleteTopicsRequest {
         topic_names: vec!["first".to_owned()],

@@ -78,7 +78,7 @@ fn one_voter_survives_the_loss_of_two_disks() {
 #[test]
 fn a_secured_cluster_whose_addresses_all_changed_keeps_the_partitions_of_all_nodes() {
     let mut user = User::with_own_address();
-    // The plan counts partitions, and the ISRs of the audit topic would depend on timing.
+    // Disable the audit log: the recovery plan counts partitions, and the audit topic's ISRs would depend on timing.
     let start = format!("start --background {SESSION} --override headwater.audit.enable=false");
     user.ok(&format!("{start} --cluster 3 --secure --data c --listen HOST:21001"));
     user.ok("kafka-topics --bootstrap-server HOST:21001 --create --topic t --replica-assignment 1,2,3");

@@ -135,7 +135,7 @@ fn summary(lines: &[String]) -> String {
     format!("{} records, checksum {:08x}, the last: {last}", lines.len(), crc32c(lines.join("\n").as_bytes()))
 }
 
-/// The first columns of a table whose rows come in any order.
+/// Keeps the first `columns` columns of a printed table and sorts the rows, so that comparisons ignore row order.
 fn sorted(table: &str, columns: usize) -> String {
     let row = |line: &str| line.split_whitespace().take(columns).collect::<Vec<_>>().join(" ") + "\n";
     let mut rows: Vec<String> = table.lines().map(row).collect();
@@ -143,7 +143,8 @@ fn sorted(table: &str, columns: usize) -> String {
     rows.concat()
 }
 
-/// The leader and the ISR of a replicated partition depend on the order in which the nodes start.
+/// Removes the leader, ISR and ELR of replicated partitions from a topic description, because they depend on the order in which the nodes
+/// start.
 fn without_leaders(description: &str) -> String {
     let row = |line: &str| {
         let is_replicated = line.split('\t').any(|cell| cell.starts_with("Replicas: ") && cell.contains(','));
@@ -181,19 +182,19 @@ fn contents(node: &Access) -> String {
     }
     text += &tool(node, "kafka-get-offsets --exclude-internal-topics");
     text += &sorted(&tool(node, "kafka-groups --list"), 3);
-    // Group, topic, partition, committed offset, end of the log, lag.
+    // Keep six columns: group, topic, partition, committed offset, log end offset and lag.
     text += &sorted(&tool(node, "kafka-consumer-groups --describe --all-groups"), 6);
     for entity in ["topics", "brokers --entity-default", "users", "clients"] {
         let mut is_audit_topic = false;
         for line in tool(node, &format!("kafka-configs --describe --entity-type {entity}")).lines() {
-            // A secured node adds this topic to what the release stored.
+            // Skip the audit topic, which a secured node adds to the data that the earlier release stored.
             if !line.starts_with(' ') {
                 is_audit_topic = line.contains("topic __headwater_audit ");
             }
             if is_audit_topic {
                 continue;
             }
-            // Drop the rest of the line, which has the defaults of the current build.
+            // Compare only the text before `sensitive=`. The rest of the line lists default values, which can differ between releases.
             text += line.split(" sensitive=").next().unwrap_or_default();
             text.push('\n');
         }
@@ -287,12 +288,12 @@ fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
     let access = Access::of(&node);
     assert!(tool(&access, "kafka-features describe").contains("FinalizedVersionLevel: 4.4-IV2"));
     assert!(tool(&access, "kafka-acls --list").contains("host=2001:db8::/32"));
-    // The topic `denied` allows only other networks.
+    // The topic `denied` is not listed, because its ACLs allow only clients from other networks.
     assert_eq!(tool(&access, "kafka-get-offsets --exclude-internal-topics"), "allowed:0:3\n");
     node.stop();
 }
 
-/// The nodes of a cluster remember their ports.
+/// Runs in its own network namespace, because the archived nodes reuse their stored ports.
 #[test]
 fn a_cluster_of_a_release_is_read_by_every_later_build() {
     in_namespace("released::a_cluster_of_a_release_is_read_by_every_later_build", || {
@@ -315,10 +316,10 @@ pub fn in_namespace(test: &str, body: impl FnOnce()) {
         return eprintln!("skipped: this system gives no network namespaces");
     }
     let mut inner = Command::new("unshare");
-    // The shell stays process 1, and reaps the nodes.
+    // Keep the shell as PID 1 of the namespace, so that it reaps the node processes.
     inner.args(NAMESPACES).args(["sh", "-c", "ip link set lo up && \"$@\"; exit $?", "sh"]);
     inner.arg(std::env::current_exe().unwrap()).env(INSIDE, "1");
-    // Temporary directories are named after the process id, which is the same in all these namespaces.
+    // Use a separate `TMPDIR`: temporary directories are named after the process id, which is the same in each test's PID namespace.
     let temporary = TestDir::new();
     let output = inner.env("TMPDIR", temporary.path()).args(["--exact", test]).output().unwrap();
     let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
@@ -338,7 +339,7 @@ fn check_cluster(archive: &Path) {
     compare(archive, &found);
 }
 
-/// That release let a client open a transaction that no coordinator ends, which blocks `read_committed` consumers.
+/// Release ac9e3a4 let a client leave a hanging transaction, which no coordinator ends and which blocks `read_committed` consumers.
 #[test]
 fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     const TOPIC: &str = "plain";

@@ -11,12 +11,13 @@ use rusqlite::{Connection, OpenFlags};
 use crate::living::Home;
 use crate::released::{KEEP_OFFSETS, compare, in_namespace, unpack};
 
-/// Includes the session timeouts of the group members that were killed, on a busy machine.
+/// How long the services may take to catch up on a busy machine, including the session timeouts of killed group members.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(240);
 const CONNECT_FILES: &str = "platform/node.services/connect-files";
 const BROKER: &str = "127.0.0.1:9092";
 
-/// An unpacked archive. The stored sink has the registry's port in its settings, so its node needs a network namespace.
+/// The unpacked data of an earlier release. Its sink connector's settings contain a fixed registry port, so the node must run in its own
+/// network namespace.
 struct Platform(Home);
 
 fn archive() -> PathBuf {
@@ -45,7 +46,7 @@ impl Platform {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// The release has read the first 300 lines of the source connector's file.
+    /// Appends sales 301 to 500 to the source connector's file. The earlier release has already read the first 300.
     fn append_sales(&self) {
         let sale =
             |n| format!("{{\"city\":\"c{}\",\"amount\":{n},\"at\":{}000}}\n", n % 3, 1_700_000_000 + n);
@@ -54,7 +55,7 @@ impl Platform {
         file.write_all((301..=500).map(sale).collect::<String>().as_bytes()).unwrap();
     }
 
-    /// The release has redriven the dead letters 1 to 5.
+    /// Produces and redrives dead letters 6 and 7. The earlier release has already redriven 1 to 5.
     fn redrive_new_dead_letters(&self) {
         let headers = "__connect.errors.topic:jobs,__connect.errors.partition:0";
         std::fs::write(self.0.path("letters"), format!("{headers}\t6\n{headers}\t7\n")).unwrap();
@@ -63,7 +64,7 @@ impl Platform {
         producer.args(["--bootstrap-server", BROKER]).stdin(File::open(self.0.path("letters")).unwrap());
         assert!(producer.status().unwrap().success());
         self.run("redrive jobs-dlt --execute");
-        // The marker is written after the commit returns, and `consume` stops at the last stable offset.
+        // Wait for the commit marker: it is written after the commit returns, and `consume` stops at the last stable offset.
         wait_until("the marker is written", || self.run("consume jobs").lines().any(|job| job == "7"));
     }
 
@@ -119,7 +120,7 @@ fn the_services_continue_from_the_state_of_a_release() {
         found += &when_complete(3, || platform.windows());
         found += &format!("{}\n", platform.run("consume sales").lines().count());
         found += &(Vec::from_iter(platform.run("consume jobs").lines()).join(" ") + "\n");
-        // The share group has acknowledged the jobs 1 to 3.
+        // Consume the four remaining jobs; the share group has already acknowledged jobs 1 to 3.
         let options = "--topic jobs --group workers --max-messages 4 --timeout-ms 120000";
         let jobs =
             platform.run(&format!("kafka-console-share-consumer --bootstrap-server {BROKER} {options}"));

@@ -284,7 +284,7 @@ fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("small", 1, &[]);
-    // With index entries after the damage, a start without recovery never reads the damaged part.
+    // Use a small index interval: with index entries after the corruption, a start without log recovery never reads the corrupt part.
     client.create_topic("large", 1, &[("index.interval.bytes", "100")]);
     client.create_topic("whole", 1, &[]);
     fill(&mut client, "small", 0, 8);
@@ -337,7 +337,7 @@ fn a_stray_directory_from_a_kill_can_be_restored_after_a_clean_shutdown() {
     }
     node.kill();
     let data = folder.path().join("data");
-    // The metadata knows no third partition.
+    // Create a stray directory by renaming `t-1` to `t-2`, a partition that is not in the metadata.
     std::fs::rename(data.join("t-1"), data.join("t-2")).unwrap();
     Node::start(&folder).stop();
     let names =

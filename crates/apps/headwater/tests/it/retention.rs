@@ -71,7 +71,7 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     client.create_topic("size", 1, &[SMALL, ("retention.bytes", "3000")]);
     fill(&mut client, "size", 30);
     wait_until("retention by size", || offset_at(&mut client, "size", -2).0 > 0);
-    // Retention ends at four segments of 802 bytes.
+    // Wait until size retention has reduced the log to four segments of 802 bytes.
     wait_until("files being removed", || {
         files(&folder, "size-0", ".deleted").is_empty() && files(&folder, "size-0", ".log").len() <= 4
     });
@@ -99,7 +99,8 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     let mut client = node.client();
     assert_eq!(offset_at(&mut client, "time", -1).0, 220);
     assert!(offset_at(&mut client, "size", -2).0 >= start);
-    // A kill between a segment's deletion and the renaming of its files brings it back until the next retention check.
+    // Wait for the next retention check, because an expired segment reappears if the node was killed before it renamed the segment's
+    // files.
     wait_until("retention of what came back", || offset_at(&mut client, "all", -2) == (100, 0));
     assert_eq!(offset_at(&mut client, "all", -1), (100, 0));
 }
@@ -165,7 +166,7 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
 
     let compacted = [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0.01"), SMALL];
     client.create_topic("table", 1, &compacted);
-    // A tombstone's delete horizon replaces the base timestamp of its batch.
+    // Include a tombstone, because compaction replaces its batch's base timestamp with the delete horizon.
     client.produce_one("table", dated(YEAR_1, "gone", ""));
     for round in 1..40 {
         client.produce_one("table", dated(YEAR_1 + round, &format!("k{}", round % 2), &round.to_string()));
@@ -243,7 +244,7 @@ fn a_recreated_topic_starts_at_offset_zero() {
     assert_eq!(client.read_all("t", 0).len(), 20);
 }
 
-/// Error code, epoch and end offset.
+/// Sends OffsetForLeaderEpoch for partition `t-0`, and returns the error code, leader epoch and end offset.
 fn end_of(client: &mut Client, leader_epoch: i32) -> (i16, i32, i64) {
     let partitions = vec![OffsetForLeaderPartition { partition: 0, current_leader_epoch: -1, leader_epoch }];
     let topics = vec![OffsetForLeaderTopic { topic: "t".to_owned(), partitions }];
@@ -291,11 +292,11 @@ fn flush_messages_and_flush_ms_sync_in_both_modes() {
     client.create_topic("each-on-disk", 1, &[SMALL, ("flush.messages", "1")]);
     client.create_topic("third", 1, &[memory, SMALL, ("flush.messages", "3")]);
     client.create_topic("old", 1, &[memory, ("flush.ms", "100"), SMALL]);
-    // Each response waits for its sync, and a request with acks=all completes too.
+    // With `flush.messages=1`, each Produce response waits for an fsync. Check that requests complete with both acks=1 and acks=all.
     produce_at_one(&mut client, "each", 20);
     produce_at_one(&mut client, "each-on-disk", 20);
     assert_eq!(client.produce_one("each", batch(&["x"])).error_code, 0);
-    // Only every third record waits for a sync, and no request hangs.
+    // With `flush.messages=3`, only every third record waits for a sync. The requests in between must still complete.
     produce_at_one(&mut client, "third", 10);
     produce_at_one(&mut client, "old", 5);
     std::thread::sleep(Duration::from_millis(400));

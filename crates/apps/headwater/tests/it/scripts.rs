@@ -27,7 +27,8 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// A directory with the links, and a configuration whose storage is formatted.
+/// Creates a test directory with the installed Kafka tool links, a `server.properties` and formatted storage. Also returns that file's
+/// path.
 fn prepared() -> (TestDir, String) {
     let folder = TestDir::new();
     let root = folder.path().to_path_buf();

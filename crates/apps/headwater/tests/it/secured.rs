@@ -7,7 +7,7 @@ use crate::living::Home;
 
 const FOLDER: &str = ".local/share/headwater";
 
-/// Starts the node of this home, and gives the address of its first listener, with its protocol.
+/// Starts a node in the test's home directory, and returns the security protocol and address of its first listener.
 fn start(home: &Home, more: &str) -> (String, String) {
     let (code, said) = home.run(&format!(
         "start --background --listen 127.0.0.1:0 --override headwater.metrics.listener=127.0.0.1:0 {more}"
@@ -47,7 +47,7 @@ fn a_secured_directory_stays_secured_and_keeps_its_topics() {
         fs::write(home.path("client"), edit(fs::read_to_string(&client).unwrap())).unwrap();
         home.run(&format!("topics --server {address} --command-config {}", home.path("client").display()))
     };
-    // A copy of the client file is enough to connect.
+    // An unmodified copy of `client.properties` in another directory is enough to connect.
     assert_eq!(with(&|text| text).0, 0);
     let (code, said) = with(&|text| text.replace("password\\=\"", "password\\=\"x"));
     assert!(code == 1 && said.contains("Invalid username or password"), "{said}");
@@ -78,7 +78,7 @@ fn a_secured_directory_is_private_and_further_super_users_join_the_first() {
     assert!(code == 0 && said.contains("greetings"), "admin has its rights: {said}");
     stop(&home);
 
-    // Simulate the permissions that an earlier release left.
+    // Make the data directory world-readable, as an earlier release left it. The next start must make it private again.
     fs::set_permissions(home.path(FOLDER), fs::Permissions::from_mode(0o755)).unwrap();
     start(&home, &more);
     assert_eq!(mode(FOLDER), 0o700);
@@ -98,7 +98,7 @@ fn metrics_of_a_secured_node_are_encrypted() {
     }
     let (code, said) = home.run(&format!("status --metrics {address}"));
     assert!(code == 2 && said.contains(&format!("use --metrics https://{address}")), "{said}");
-    // Another user has neither the CA nor the token.
+    // `status` fails for another user, who has neither the CA certificate nor the metrics token.
     let (code, said) = Home::new().run(&format!("status --metrics {url}"));
     assert!(code == 2 && said.contains("HEADWATER_METRICS_AUTHORITY"), "{said}");
     stop(&home);
@@ -109,7 +109,7 @@ fn a_copy_without_the_hidden_files_does_not_open() {
     let home = Home::new();
     start(&home, "--secure");
     stop(&home);
-    // The second case simulates a first start that was killed halfway.
+    // Removing `metrics.token` as well simulates a first start that was killed halfway.
     for name in [".headwater_authority.key", "metrics.token"] {
         fs::remove_file(home.path(FOLDER).join(name)).unwrap();
         let (code, said) = home.run("start --background --listen 127.0.0.1:0");

@@ -18,7 +18,7 @@ use crate::living::{Home, signal};
 
 const DATA: &str = ".local/share/headwater";
 
-/// A home whose nodes are stopped with the test.
+/// A test home directory whose nodes are stopped on drop.
 struct User(Home);
 
 impl User {
@@ -46,7 +46,7 @@ impl User {
         url_in(&self.run(0, &format!("start --background --listen 0 --services {more}")))
     }
 
-    /// A setting of the only node's run file.
+    /// Reads a property from the `.pid` file of the test's only running node.
     fn fact(&self, key: &str) -> String {
         let files = fs::read_dir(self.0.path("run")).unwrap().map(|entry| entry.unwrap().path());
         let file = files.into_iter().find(|path| path.extension().is_some_and(|it| it == "pid")).unwrap();
@@ -79,7 +79,7 @@ fn url_in(banner: &str) -> String {
     line.unwrap_or_else(|| panic!("no services in {banner}")).trim().to_owned()
 }
 
-/// The whole response; empty if the process ended instead.
+/// Sends an HTTP request and returns the whole response; empty if the server process exited without responding.
 fn exchange(mut stream: impl Read + Write, line: &str, header: &str) -> String {
     let request = format!("{line} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{header}\r\n");
     stream.write_all(request.as_bytes()).unwrap();
@@ -121,7 +121,7 @@ fn a_kill_a_panic_and_a_stack_overflow_in_the_child_leave_a_producer_undisturbed
     let user = User::new();
     let url = user.start("--topic t");
     let (is_done, sent) = (AtomicBool::new(false), AtomicUsize::new(0));
-    // One connection without retries: any disturbance fails a request.
+    // Produce on a single connection without retries, so that the test fails if a crash of the services process affects the broker.
     let mut client = Client::connect(user.broker().parse().unwrap());
     std::thread::scope(|scope| {
         let _stop = StopOnDrop(&is_done);
@@ -167,7 +167,7 @@ fn the_child_is_part_of_its_node_and_never_outlives_it() {
     let log = user.run(0, "logs");
     assert!(log.find("services stopped").unwrap() < log.find("headwater::launch: stopped").unwrap(), "{log}");
 
-    // A child that cannot react is killed, at a stop and with its node.
+    // An unresponsive services process must be killed, both when the node stops and when the node is killed.
     for node_signal in ["-TERM", "-KILL"] {
         let url = user.start("--override headwater.services.shutdown.timeout.ms=0");
         let (node, child) = (user.fact("pid").parse().unwrap(), user.child_after(0));
@@ -255,9 +255,10 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     };
     let (eve, wrong) = ("Authorization: Basic ZXZlOnNlY3JldA==\r\n", "Authorization: Basic ZXZlOndyb25n\r\n");
     assert_has(&https(&url, "POST /crashes/use", ""), &["401 Unauthorized"]);
-    // Eve has no ACL; the topic is seen by the services' principal.
+    // Eve has no ACL, but the service sees the topic because it uses the services' own principal.
     assert_has(&https(&url, "POST /crashes/use", eve), &["200 OK", "eve 1 "]);
-    // A different header is authenticated again, starting with the mechanism that succeeded, so PLAIN and SCRAM-SHA-256 fail only once.
+    // A differently spelled `Authorization` header is authenticated again. The SASL mechanism that succeeded before is tried first, so
+    // PLAIN and SCRAM-SHA-256 are each denied only once.
     assert_has(&https(&url, "GET /services", &eve.replace("Basic", "basic")), &["200 OK"]);
     let denied = user.run(0, "why denied");
     assert_eq!(denied.matches("  once,").count(), 2, "{denied}");
@@ -265,7 +266,7 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     let command_line = fs::read(format!("/proc/{}/cmdline", user.child_after(0))).unwrap();
     assert_eq!(command_line, b"headwater\0services\0--of-node\0--log=info\0--log-format=text\0");
 
-    // The standalone command finds the same setup, and serves a single named service at the root path.
+    // Run separately, `headwater services` finds the node's security settings, and serves a single named service at the root path.
     let mut command =
         user.command(&format!("services crashes --bootstrap-server {} --listen 0", user.broker()));
     let mut alone = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();

@@ -18,7 +18,7 @@ const CONFIGS: &[(&str, &str)] = &[
     ("dynamic", "controller.quorum.bootstrap.servers=localhost:9093\nlog.dirs=ROOT/dynamic"),
     ("late", "controller.quorum.bootstrap.servers=localhost:9093\nlog.dirs=ROOT/late"),
     ("several", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/b,ROOT/a\nmetadata.log.dir=ROOT/m"),
-    // Shares directories with `several`, and adds a new one.
+    // The configuration `grown` shares log directories with `several`, and adds a new one.
     ("grown", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/a,ROOT/c\nmetadata.log.dir=ROOT/m"),
     ("other", "controller.quorum.voters=2@localhost:9093\nlog.dirs=ROOT/fixed\nnode.id=2"),
     ("file", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/fixed.properties"),
@@ -89,7 +89,7 @@ fn normal(text: &str, root: &Path) -> String {
     lines.join("\n")
 }
 
-/// The output and the exit code of each command.
+/// Runs each `headwater storage` command in `RUNS`, and returns its normalized output and exit code.
 fn ours(root: &Path) -> Vec<String> {
     let run = |run: &&str| {
         let output = Command::new(env!("CARGO_BIN_EXE_headwater"))

@@ -119,7 +119,7 @@ fn topics_are_made_listed_and_described() {
                     factor of 3 cannot be reached because only 1 broker(s) are registered or some brokers have all their \
                     log directories cordoned.\n";
     assert_eq!((printed.code, printed.out.as_str()), (Some(1), sentence));
-    // Plain lines, and a consumer without a group, which leaves nothing behind.
+    // Produce plain lines and consume them without `--group`, which must leave no consumer group in the cluster.
     let lines = "one\ntwo\nthree\n";
     assert_eq!(tool_reading(&node, "kafka-console-producer --topic=test", lines).code, Some(0));
     let words = "kafka-console-consumer --topic=test --from-beginning --max-messages=3";
@@ -194,7 +194,7 @@ fn a_consumer_that_waits_commits_what_it_has_shown() {
     let terminal = Terminal::open(&node, consumer);
     produce(&node, "a", 30);
     wait_for("a commit of all records", || {
-        // The tool fails until the consumer has created the group.
+        // Tolerate a failing `--describe`, because the group does not exist until the consumer has joined.
         let described = tool_reading(&node, DESCRIBE, "").out;
         let committed =
             rows(&described).iter().filter_map(|row| row.get(3)?.parse::<i32>().ok()).sum::<i32>();

@@ -21,7 +21,7 @@ pub fn start_two_without_super_users(user: &User, options: &str) {
 fn a_frozen_node_is_named_before_its_session_expires() {
     let user = User::with_own_address();
     user.ok(&format!("{CLUSTER} --override broker.session.timeout.ms=300000"));
-    // Node 4 is not a voter, so it cannot be the active controller.
+    // Add node 4 as the node to freeze. It is not a voter, so freezing it cannot stop the active controller.
     user.ok("start --data four --listen HOST:9095 --join HOST:9092 --background --services off");
     user.ok(&format!("kafka-topics {SERVER} --create --topic orders --replica-assignment 4:2:1"));
     user.wait_for_metadata(9092..=9095);

@@ -12,7 +12,7 @@ use headwater_client::shared::{BaseConfig, Credentials, LogEntry, SaslMechanism}
 use headwater_client::{Admin, Error, ErrorCode, Record, Runtime};
 use headwater_test_broker::TestBroker;
 
-/// Quotes, a semicolon and a variable: all of them are syntax in `sasl.jaas.config`.
+/// A password with a quote, a semicolon and a variable reference, which are all syntax in `sasl.jaas.config`.
 const ODD_PASSWORD: &str = r#"a"b; ${env:HOME}"#;
 /// An unsigned token of `carol` that expires in 2100.
 const CAROL_TOKEN: &str =
@@ -83,7 +83,7 @@ fn each_client_of_a_base_configuration_acts_as_its_own_user() {
     .unwrap();
 }
 
-/// Has an outage at its first call.
+/// An OAuth token provider whose first call fails.
 struct RecoveringProvider(AtomicBool, Result<String, TokenError>);
 
 impl TokenProvider for RecoveringProvider {

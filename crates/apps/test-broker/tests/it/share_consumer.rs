@@ -75,7 +75,7 @@ impl Queue {
     }
 }
 
-/// Values with their delivery counts.
+/// Formats each record as its value followed by its delivery count, separated by spaces.
 fn shown(records: &ShareRecords) -> String {
     let texts = records
         .iter()
@@ -104,7 +104,8 @@ fn explicit_mode_needs_every_acknowledgement_and_released_records_return() {
         records[3].accept();
         records[4].release();
         let mut again = shown(&consumer.poll(PATIENCE).await?);
-        // The fetch that carries the release of `e` may acquire `b` before that release is stored, so compare only the first record.
+        // Compare only the first redelivered record. The fetch that releases record `e` can return record `b` before that release is
+        // stored, so `e` may be absent.
         again.truncate(2);
         assert_eq!(again, "b2");
         consumer.close().await
@@ -155,11 +156,12 @@ fn records_of_a_cancelled_poll_are_not_accepted() {
         let mut consumer = builder.build()?;
         consumer.subscribe(["jobs"]).await?;
         {
-            // The poll starts, and its result is never taken.
+            // Start a poll and drop it without taking its records.
             let mut poll = pin!(consumer.poll(PATIENCE));
             assert!(poll.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
             queue.runtime.timeout_at(queue.runtime.now() + PATIENCE, queue.assigned()).await.unwrap();
-            // Time for the fetch. If it takes longer, the poll is cancelled without records and the result is the same.
+            // Give the fetch time to complete. If it takes longer, the poll is cancelled without records and the test's result is the
+            // same.
             queue.runtime.sleep(Duration::from_secs(1)).await;
         }
         consumer.commit().await?;

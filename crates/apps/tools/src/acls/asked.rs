@@ -75,7 +75,7 @@ impl<'a> AclOptions<'a> {
             ("user-principal", AclResourceType::User),
         ] {
             for name in options.values(option)? {
-                // Kafka does not trim transactional ids.
+                // Trim all resource names except transactional ids, as Kafka does.
                 let is_trimmed = kind != AclResourceType::TransactionalId;
                 let name = if is_trimmed { name.trim().to_owned() } else { name };
                 filters.insert(Filter { kind, name: Some(name), pattern });
@@ -93,7 +93,7 @@ impl<'a> AclOptions<'a> {
         &self.filters
     }
 
-    /// The ACLs of `--add`.
+    /// Builds the ACLs that `--add` should create from the command-line options.
     pub(super) fn to_add(&self, console: &mut Console) -> Result<Rules<ResourcePattern>, Stop> {
         let rows = self.options.rows();
         if !matches!(self.pattern, PatternType::Literal | PatternType::Prefixed) {
@@ -163,7 +163,7 @@ impl<'a> AclOptions<'a> {
         Ok(&self.filters)
     }
 
-    /// One entry for each combination of operation, principal and host.
+    /// Builds one access control entry for each combination of operation, principal and host on the command line.
     fn entries(&self, operations: &[AclOperation]) -> Result<BTreeSet<AccessControlEntry>, Stop> {
         let mut entries = BTreeSet::new();
         for (permission_type, principal, host) in [

@@ -24,7 +24,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Ok(()) => 0,
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
-            // Kafka also prints the stack trace; this is its first line.
+            // Print the error and the first line of the stack trace; Kafka prints the whole trace.
             console.line(format!("Error while executing ACL command: {}", thrown.text()));
             console.line(format!("{}\n", thrown.described()));
             1

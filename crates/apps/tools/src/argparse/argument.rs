@@ -117,7 +117,7 @@ impl Argument {
         Self { kind, ..self }
     }
 
-    /// Sets the number of values.
+    /// Sets how many command-line values the argument takes.
     pub fn count(self, count: Count) -> Self {
         Self { count, ..self }
     }

@@ -202,7 +202,7 @@ impl<'a> Run<'a, '_> {
             let message = state.unrecognized(self.parser, word);
             Halt::new(self.chain, Reason::UnknownOption(word.to_owned()), message)
         };
-        // Several short options in one word, the last perhaps with its value.
+        // Parse the word as combined short options, of which the last may have its value attached.
         let letters = match word.strip_prefix('-') {
             Some(letters) if !letters.starts_with('-') => letters,
             _ => return Err(unknown(state)),

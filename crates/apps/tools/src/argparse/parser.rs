@@ -117,7 +117,7 @@ impl Parser {
         self
     }
 
-    /// Adds a group and its arguments.
+    /// Adds an argument group and its arguments to the parser.
     pub fn group(mut self, group: Group, arguments: impl IntoIterator<Item = Argument>) -> Self {
         let index = self.groups.len();
         self.groups.push(group);

@@ -38,7 +38,7 @@ fn spread(line: &str, width: usize, used: usize) -> String {
         .zip(trimmed.chars().skip(1))
         .filter(|(letter, next)| *letter != ' ' && *next == ' ')
         .count();
-    // A word that is longer than the line leaves no space to distribute.
+    // The number of spaces to insert to justify the line; zero if a long word already exceeds the width.
     let missing = width.saturating_sub(used);
     if gaps == 0 || missing == 0 {
         return trimmed.to_owned();

@@ -26,7 +26,7 @@ pub(super) async fn describe(
     if format == Format::Kafka {
         limits.iter().for_each(|entry| console.line(quotas::line(entry)));
     }
-    // Only named users have credentials; the default user has none.
+    // Look up SCRAM credentials only for named users, because the default user entity has none.
     let users = kinds == ["users"] && !names.iter().any(String::is_empty);
     let credentials = if users { scram::find(admin, names).await? } else { Vec::new() };
     match format {

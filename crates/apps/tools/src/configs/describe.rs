@@ -12,7 +12,7 @@ use crate::java::{hash_order, string_hash};
 use crate::json::Json;
 use crate::table::Table;
 
-/// `ConfigEntry.ConfigSource`, by number.
+/// The names of the config sources (`ConfigEntry.ConfigSource`), indexed by their protocol ids.
 const SOURCES: [&str; 9] = [
     "UNKNOWN",
     "DYNAMIC_TOPIC_CONFIG",

@@ -102,7 +102,7 @@ async fn show(
         return clients::describe(admin, kinds, names, format, console).await;
     }
     let all = options.has("all");
-    // Only brokers can list entities of these types.
+    // Reject the request with `--bootstrap-controller`, because only brokers can list non-broker entities.
     if options.has("bootstrap-controller") && !kind.starts_with("broker") && (!all || names.is_empty()) {
         let message =
             "This Admin API is not yet supported when communicating directly with the controller quorum.";

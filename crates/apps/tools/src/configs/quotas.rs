@@ -57,7 +57,7 @@ pub(super) async fn find(admin: &Admin, kinds: &[String], names: &[String]) -> R
     Ok(hash_order_sized(entries, count, |entry| entity_hash(&entry.entity)))
 }
 
-/// `ClientQuotaEntity.hashCode`.
+/// The Java hash code of a quota entity (`ClientQuotaEntity.hashCode`).
 fn entity_hash(entity: &[EntityData]) -> i32 {
     let name = |it: &EntityData| it.entity_name.as_deref().map_or(0, string_hash);
     let sum = entity.iter().map(|it| string_hash(&it.entity_type) ^ name(it)).fold(0_i32, i32::wrapping_add);
@@ -84,7 +84,7 @@ pub(super) fn line(entry: &EntryData) -> String {
     format!("Quota configs for {} are {}", described(&entry.entity), values.join(", "))
 }
 
-/// `{entity: {user, client-id}, quotas: {key: value}}`; the default entity is null.
+/// Formats an entity's quotas as JSON: `{entity: {user, client-id}, quotas: {key: value}}`. The default entity's name is null.
 pub(super) fn json(entry: &EntryData) -> Json {
     let name =
         |it: &EntityData| (it.entity_type.clone(), it.entity_name.as_ref().map_or(Json::Null, Json::text));

@@ -53,7 +53,7 @@ pub(super) fn line((user, found): &User) -> String {
     }
 }
 
-/// `{user, credentials: [{mechanism, iterations}]}`.
+/// Formats a user's SCRAM credentials as JSON: `{user, credentials: [{mechanism, iterations}]}`.
 pub(super) fn json((user, found): &User) -> Json {
     let credential = |it: &ScramCredentialInfo| {
         Json::object([
@@ -137,7 +137,8 @@ mod tests {
 
     #[test]
     fn the_salted_password_matches_the_test_vector() {
-        // RFC 7677, section 3: ServerKey and StoredKey come from this value; RFC 6070's construction with SHA-256.
+        // Check the salted password, from which ServerKey and StoredKey are derived (RFC 7677, section 3), with RFC 6070's PBKDF2 inputs
+        // and SHA-256.
         let salted =
             headwater_login::scram::salted_password(SaslMechanism::ScramSha256, "password", b"salt", 4096);
         let text: String = salted.iter().map(|byte| format!("{byte:02x}")).collect();

@@ -77,7 +77,7 @@ impl Deserializer {
                     return Err(failed(format!("Unexpected byte received by BooleanDeserializer: {other}")));
                 }
             },
-            // Java shows an array's address.
+            // Print a byte array like Java's `toString`: `[B@` and a hash, instead of its contents.
             Self::ByteArray => format!("[B@{:x}", address(data)),
             Self::ByteBuffer => {
                 let length = data.len();
@@ -126,7 +126,8 @@ fn printable(data: &[u8]) -> String {
     text
 }
 
-/// `UUID.toString(UUID.fromString(text))`: five numbers with hyphens between them, of which only the low digits count.
+/// Normalizes a UUID like Java's `UUID.fromString(text).toString()`: five hyphen-separated hexadecimal numbers, each truncated to its low
+/// digits.
 fn uuid(text: &str) -> Option<String> {
     if text.len() > 36 {
         return None;

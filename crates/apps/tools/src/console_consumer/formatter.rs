@@ -35,7 +35,7 @@ pub(super) struct RecordFields<'a> {
     pub(super) offset: i64,
     pub(super) timestamp: i64,
     pub(super) log_append_time: bool,
-    /// Message format 0, which has neither timestamps nor epochs.
+    /// Whether the record has message format v0, which has neither timestamps nor leader epochs.
     pub(super) is_untimed: bool,
     /// The delivery count, which only records from a share group have.
     pub(super) delivery_count: Option<i16>,
@@ -98,7 +98,7 @@ impl Formatter {
     }
 }
 
-/// `DefaultMessageFormatter`.
+/// Prints the selected fields of each record, like Kafka's `DefaultMessageFormatter`.
 #[derive(Debug)]
 pub(super) struct DefaultFormatter {
     timestamp: bool,
@@ -192,7 +192,7 @@ impl DefaultFormatter {
                 Some(count) => out.extend(format!("Delivery:{count}").into_bytes()),
                 None => out.extend_from_slice(b"Delivery:NOT_PRESENT"),
             },
-            // Kafka does not pass the leader epoch to its formatter.
+            // Always print `NOT_PRESENT`, because Kafka's console consumer does not pass the leader epoch to its formatter.
             Column::Epoch => out.extend_from_slice(b"Epoch:NOT_PRESENT"),
             Column::Headers if record.headers.is_empty() => out.extend_from_slice(b"NO_HEADERS"),
             Column::Headers => {

@@ -184,7 +184,7 @@ async fn close(runtime: &Runtime, consumer: Consumer, console: &mut Console) {
 
 /// Deletes the generated group, which is never reused.
 async fn remove_group(runtime: &Runtime, admin: Admin, group: String) {
-    // If the deletion fails, the broker expires the group later.
+    // Ignore a failure to delete the group, because the broker expires it later.
     let _: Result<_, _> =
         runtime.timeout_at(runtime.now() + REMOVE_GROUP, admin.delete_groups(&[group])).await;
     admin.close();

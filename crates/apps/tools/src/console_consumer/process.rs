@@ -155,7 +155,7 @@ impl PollLoop<'_> {
             first.entry(key).or_insert_with(|| record.offset());
         }
         for (partition, offset) in first {
-            // The partition was just polled, so it is assigned.
+            // The seek cannot fail: the partition was just polled, so it is assigned.
             let _ = self.consumer.seek(&partition, offset);
         }
     }

@@ -205,7 +205,7 @@ struct Printer {
 }
 
 impl Printer {
-    /// Polls and prints records. Only formatter errors are returned.
+    /// Polls the share consumer and prints its records. Formatter errors are returned; consumer errors are logged and end the loop.
     async fn run(
         &mut self,
         consumer: &ShareConsumer,
@@ -234,7 +234,7 @@ impl Printer {
         Ok(())
     }
 
-    /// Returns whether standard output could be written.
+    /// Prints a batch of records, and returns whether standard output could be written.
     async fn print(&mut self, records: &ShareRecords, console: &mut Console) -> Result<bool, Thrown> {
         let (mut printed, mut outcome) = (Vec::new(), Ok(true));
         for record in records.iter().take(usize::try_from(self.max_count - self.count).unwrap_or(usize::MAX))

@@ -80,7 +80,7 @@ fn run(
         runtime.spawn_detached("refusals", warn_of_refusals(runtime.clone(), producer.clone()));
         let outcomes = Rc::new(Outcomes::default());
         let outcome = write(&runtime, &producer, reader, sync, &outcomes, console).await;
-        // Lines read before an error are still produced.
+        // Flush and close the producer even after an error, so that the lines already read are produced.
         producer.close().await;
         report(&outcomes, console);
         if let Err(Stop::Exit(code)) = outcome {
@@ -120,7 +120,7 @@ async fn write(
             console.text(">");
             console.flush();
         }
-        // Lines typed before Ctrl-C are still produced.
+        // Poll the input before the signal, so that lines typed before Ctrl-C are still produced.
         let line = match select2(lines.next(), signal.as_mut()).await {
             Either::First(line) => line,
             Either::Second(signal) => return Err(Stop::Exit(exit_code(signal))),
@@ -189,7 +189,7 @@ fn message(record: &Record) -> String {
 }
 
 fn failure(told: &str, error: &Error) -> String {
-    // Kafka's log format ends with the logger name.
+    // Append the Java logger's name, so that the line matches the log output of Kafka's console producer.
     let logger = "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback";
     format!("{told} {}: {} ({logger})", exception_class(error), error.message())
 }

@@ -44,7 +44,7 @@ pub async fn all_groups(
 async fn list_groups(admin: &Admin, states: &[String], types: &[String]) -> Result<Vec<ListedGroup>, Thrown> {
     let mut all = all_groups(admin, states, types).await?;
     for group in &mut all {
-        // Brokers return group types in lower case.
+        // Capitalize the group types, which brokers return in lower case.
         if let Some(name) = TYPES.iter().find(|name| name.eq_ignore_ascii_case(&group.group_type)) {
             group.group_type = (*name).to_owned();
         }

@@ -87,7 +87,8 @@ fn explanation(line: usize, cells: &Cells) -> String {
     }
 }
 
-/// Data frames write integers as `3.0`. `3.000` stays an error, because it may mean three thousand.
+/// Strips a trailing `.0`, because data frame libraries export integers as `3.0`. `3.000` stays an error, because it may mean three
+/// thousand.
 pub(crate) fn without_zero_fraction(cell: &str) -> &str {
     cell.trim().strip_suffix(".0").unwrap_or(cell.trim())
 }

@@ -192,7 +192,7 @@ pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &
         console.line("");
         for row in [header].iter().chain(&cells) {
             let text = line(row, &widths);
-            // Without `--verbose`, the line has a trailing space.
+            // Without `--verbose`, append a trailing space to match Kafka's output.
             console.line(if verbose { text } else { format!("{text} ") });
         }
     }

@@ -213,7 +213,7 @@ pub(crate) async fn prepare(
     resolve(admin, group, &partitions, reset, console).await
 }
 
-/// The reset of `--to-datetime`.
+/// Parses the value of `--to-datetime` into an offset reset by timestamp.
 pub(crate) fn to_datetime(text: &str) -> Result<OffsetReset, Thrown> {
     let invalid =
         |error| Thrown::new("java.text.ParseException", error).wrapped("java.lang.RuntimeException");
@@ -247,7 +247,7 @@ fn failed(error: Error) -> Stop {
     thrown.wrapped("java.lang.RuntimeException").into()
 }
 
-/// Fails like Kafka if the offset of a partition that is named twice has to be looked up.
+/// Rejects a partition that is listed twice, but only if the reset must look up its offset. Kafka's tool fails in the same cases.
 async fn refuse_duplicates(
     admin: &Admin,
     group: &str,

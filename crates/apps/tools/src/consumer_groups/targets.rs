@@ -64,7 +64,7 @@ pub(crate) async fn check(admin: &Admin, partitions: &[TopicPartition]) -> Resul
     Ok(())
 }
 
-/// `topic:0,1`: the partitions of one topic.
+/// Parses a `--topic` value of the form `topic:0,1` into topic partitions.
 pub(super) fn with_partitions(text: &str) -> Result<Vec<TopicPartition>, Thrown> {
     let parts: Vec<&str> = text.trim_end_matches(':').split(':').collect();
     let [topic, list] = parts[..] else {

@@ -29,7 +29,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
             console.error_line(thrown.text());
-            // Kafka's stack trace ends with an empty line.
+            // Print an empty line after the exception, as Kafka does after its stack trace.
             console.error_line(format!("{}\n", thrown.described()));
             1
         }

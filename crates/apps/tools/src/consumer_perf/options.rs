@@ -11,7 +11,7 @@ use crate::jopt::{OptionSet, Row, flag, takes, takes_maybe};
 
 /// All options. `group` is the default group id.
 pub(super) fn rows(group: String) -> Vec<Row> {
-    // Leaking is harmless: the options are needed until the tool exits.
+    // Leak the default group id to get a `'static` string; the options are needed until the tool exits anyway.
     let group: &'static str = Box::leak(group.into_boxed_str());
     let groups: &'static [&'static str] = Box::leak(Box::new([group]));
     vec![

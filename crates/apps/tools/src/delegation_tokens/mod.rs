@@ -22,7 +22,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Ok(()) => 0,
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
-            // Kafka also prints the stack trace; this is its first line.
+            // Print the error and the first line of the stack trace; Kafka prints the whole trace.
             console.error_line(format!("{}\n{}\n", thrown.text(), thrown.described()));
             1
         }
@@ -65,7 +65,7 @@ async fn change(
     console.line(format!(
         "Calling {action} token operation with hmac :{text} , {action}-time-period :{period_ms}"
     ));
-    // Java accepts base64 without padding.
+    // Pad the HMAC before decoding it, because Java accepts base64 without padding.
     let padded = format!("{text:=<0$}", text.len().next_multiple_of(4).min(u16::MAX.into()));
     let hmac = base64::decode(&padded).ok_or_else(|| Thrown::illegal_argument("--hmac is not in base64"))?;
     let ends_ms = if is_renewal {

@@ -27,12 +27,12 @@ pub enum Cause {
     ListenerIsTls(String),
     /// The listener at this address closes new connections.
     ClosesConnections(String),
-    /// Metadata requests fail for another reason.
+    /// Metadata requests to the cluster fail, and no more specific cause was identified.
     NoResponse {
         /// The error of the last attempt.
         last_error: String,
     },
-    /// No broker can be reached at its advertised address, such as this one.
+    /// No broker is reachable at its advertised address. Holds one of those addresses.
     Advertised(String),
     /// The metadata quorum has no leader.
     NoController {
@@ -49,7 +49,7 @@ pub enum Cause {
     NoLeader {
         /// The first offline partition.
         partition: TopicPartition,
-        /// The replicas of that partition.
+        /// The replicas of the first partition that has no leader.
         replicas: Vec<i32>,
         /// The number of other offline partitions.
         others: usize,
@@ -93,13 +93,14 @@ impl Cause {
             brokers.iter().zip(is_up).filter(|(_, up)| !**up).map(|(it, _)| it.0).collect();
         down.sort_unstable();
         match brokers.first() {
-            // The bootstrap address has just responded, so at least one broker is running.
+            // If no broker is reachable, the advertised addresses are at fault: the bootstrap address has just responded, so a broker is
+            // running.
             Some((_, address)) if down.len() == brokers.len() => Self::Advertised(address.clone()),
             _ => Self::NoController { down, brokers: brokers.len() },
         }
     }
 
-    /// The first topic that is missing, else the offline partitions.
+    /// Finds the cause of a stall in a Metadata response: the first missing topic, or else the offline partitions.
     pub(super) fn in_topics(metadata: &MetadataResponse) -> Option<Self> {
         let name = |name: &Option<String>| name.clone().unwrap_or_default();
         let unknown = ErrorCode::UnknownTopicOrPartition.code();
@@ -136,7 +137,7 @@ impl Cause {
     }
 }
 
-/// `node 1`, `nodes 1, 2 and 3`.
+/// Formats node ids as `node 1` or `nodes 1, 2 and 3`.
 fn nodes(ids: &[i32]) -> String {
     let ids: Vec<String> = ids.iter().map(i32::to_string).collect();
     match ids.as_slice() {

@@ -61,7 +61,8 @@ impl Watchdog {
         Self { producer: Some(producer.clone()), ..self }
     }
 
-    /// Runs `work`, and gives it up when a cause has lasted for its [`Cause::patience`]. Until then the cause is a warning.
+    /// Runs `work`, and aborts it once a diagnosed cause of a stall has lasted for its timeout ([`Cause::patience`]). Before that, the
+    /// cause is only printed as a warning.
     pub async fn abort_if_stuck<T>(&self, work: impl Future<Output = T>) -> Result<T, Cause> {
         let watch = self.watch(|cause, lasted, is_new| {
             if lasted >= cause.patience() {
@@ -110,7 +111,7 @@ impl Watchdog {
         }
     }
 
-    /// The most fundamental fault that can be found now.
+    /// Probes the cluster and returns the root cause of stalled requests, if one can be found.
     pub async fn diagnose(&self) -> Option<Cause> {
         if self.config.controllers {
             return self.listener_fault().await;

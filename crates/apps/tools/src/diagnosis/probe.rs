@@ -9,7 +9,7 @@ use headwater_runtime::sync::oneshot;
 /// ApiVersions v0 with correlation id 1 and no client id. Brokers respond to it before authentication.
 const API_VERSIONS: &[u8] = b"\0\0\0\x0a\0\x12\0\0\0\0\0\x01\xff\xff";
 const HTTP_REQUEST: &[u8] = b"HEAD / HTTP/1.0\r\n\r\n";
-/// An HTTP server waits for the end of a header that never comes, so the first request gets only this long.
+/// The response timeout of the first probe request. It is short, because an HTTP server would wait indefinitely for the end of a header.
 const FIRST_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The kind of server found at an address.
@@ -47,7 +47,7 @@ pub(super) fn accepts(address: &str, timeout: Duration) -> bool {
 pub(super) async fn each<T: Send + 'static>(addresses: Vec<String>, check: fn(&str) -> T) -> Vec<T> {
     let start = |address: String| {
         let (sender, receiver) = oneshot::channel();
-        // The send fails if the diagnosis was cancelled.
+        // Ignore a failure to send the probe's result, which means that the diagnosis was cancelled.
         std::thread::spawn(move || drop(sender.send(check(&address))));
         receiver
     };
@@ -88,7 +88,7 @@ fn classify(head: [u8; 7]) -> Listener {
     match head {
         [b'H', b'T', b'T', b'P', b'/', ..] => Listener::Http,
         [21, 3, ..] => Listener::Tls,
-        // A short frame, and the beginning of the correlation id.
+        // A Kafka response: a frame length below 64 KiB, then the leading zero bytes of the correlation id.
         [0, 0, _, _, 0, 0, 0] => Listener::Plaintext,
         _ => Listener::Unknown,
     }

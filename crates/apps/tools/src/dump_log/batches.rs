@@ -391,7 +391,7 @@ fn control(record: &Record<'_>) -> Result<String, Thrown> {
         ControlType::KRaftVersion => ("KRaftVersion", "KRaftVersionRecord"),
         ControlType::KRaftVoters => ("KRaftVoters", "VotersRecord"),
     };
-    // The record's first field is its version.
+    // Decode the control record with the version in its first field.
     let message = data(message).expect("a record of the specification");
     let version = Input(value).int16().unwrap_or_default();
     let json = decode(&message, version, &mut Input(value))
@@ -438,7 +438,7 @@ mod tests {
             assert_eq!(super::super::main(&arguments, &mut console), 0);
             console.flush();
             let found = String::from_utf8(out.0.borrow().clone()).expect("text");
-            // The first line has the file's name.
+            // Skip the first output line, which has the file name.
             let found = found.split_once('\n').map_or("", |(_, rest)| rest);
             assert_eq!(found.lines().collect::<Vec<_>>(), expected.lines().collect::<Vec<_>>());
         }

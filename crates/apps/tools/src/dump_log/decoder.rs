@@ -65,7 +65,7 @@ impl Decoder {
     }
 }
 
-/// Invalid UTF-8 becomes replacement characters, as in Java strings.
+/// Decodes bytes as UTF-8. Invalid sequences become replacement characters, as in Java.
 fn text(bytes: &[u8]) -> Vec<u8> {
     utf8_text(bytes).into_bytes()
 }

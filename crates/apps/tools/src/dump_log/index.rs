@@ -49,7 +49,7 @@ pub(super) fn dump(
         sheet.note(format!("{} passed sanity check.", file.shown), console);
         return Ok(());
     }
-    // Pairs of index offset and log offset, reported in descending order.
+    // Collect (index offset, log offset) for each index entry that does not match its batch. They are reported in descending order.
     let mut mismatches: Vec<(i64, i64)> = Vec::new();
     for (index, entry) in entries.iter().enumerate() {
         if entry.offset == base && index > 0 {

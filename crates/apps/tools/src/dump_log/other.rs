@@ -65,7 +65,7 @@ pub(super) fn producers(file: &File, sheet: &mut RowWriter, console: &mut Consol
 }
 
 fn refusal(error: &SnapshotError, bytes: &[u8]) -> String {
-    // Kafka checks the version first.
+    // Report an unknown snapshot version before a length error, as Kafka does.
     let version = bytes.first_chunk::<2>().map(|version| i16::from_be_bytes(*version));
     match error {
         SnapshotError::Length(_) if version.is_some_and(|version| version != 1) => {

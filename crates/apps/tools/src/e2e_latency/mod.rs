@@ -28,7 +28,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Err(Stop::Thrown(thrown)) => {
             console.error_line(thrown.text());
             if thrown.class != "org.apache.kafka.tools.TerseException" {
-                // Kafka's stack trace ends with an empty line.
+                // Print an empty line after the exception, as Kafka does after its stack trace.
                 console.error_line(format!("{}\n", thrown.described()));
             }
             1
@@ -90,7 +90,7 @@ struct Sizes {
     key: i32,
     headers: i32,
     header_key: i32,
-    /// −1 for a null header value.
+    /// The size of each header value in bytes; −1 for a null value.
     header_value: i32,
 }
 

@@ -150,7 +150,7 @@ fn failed(error: headwater_client::Error) -> Thrown {
         Some(ErrorReason::CallTimedOut(call) | ErrorReason::NoNodeForCall(call)) if call == "apiVersions"
     );
     let error = Thrown::from(error);
-    // Kafka's client waits for an unknown node until it times out.
+    // Use Kafka's timeout message for an unknown node, because the Java client waits for that node until it times out.
     let text = if timed_out {
         "Timed out waiting for a node assignment. Call: describeFeatures"
     } else {

@@ -16,7 +16,7 @@ const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// Runs one of the commands.
+/// Runs the `upgrade`, `downgrade` or `disable` subcommand of `kafka-features`.
 pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Result<(), Stop> {
     let command = values.command();
     let kind = match (command, values.flag("unsafe")) {
@@ -36,7 +36,7 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
         .iter()
         .map(|(feature, level)| FeatureUpdate { feature: feature.clone(), level: *level, upgrade_type: kind })
         .collect();
-    // Kafka sends the updates in `HashMap` order.
+    // Send the feature updates in Java `HashMap` order, as Kafka's tool does.
     let updates = hash_order(updates, |it| string_hash(&it.feature));
     let asked: Vec<String> = updates.iter().map(|it| it.feature.clone()).collect();
     let results = match admin.update_features(updates, dry_run).await {
@@ -106,7 +106,7 @@ fn wanted(values: &Values, kind: i8, console: &mut Console) -> Result<Levels, St
         levels.insert(METADATA_VERSION.to_owned(), version);
         for feature in FEATURES {
             let level = feature.default_level(version);
-            // An upgrade omits features at level 0.
+            // When upgrading, leave features whose default level is 0 out of the request.
             if kind != UPGRADE || level > 0 {
                 levels.insert(feature.name.to_owned(), level);
             }

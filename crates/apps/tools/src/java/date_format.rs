@@ -22,7 +22,7 @@ impl DateFormat {
     /// Formats a timestamp in milliseconds since 1970.
     pub fn format(&self, ms: i64) -> String {
         let LocalTime { offset_s, name } = self.zone.at(ms.div_euclid(1000));
-        // TZif files have no full names.
+        // Use the time zone's abbreviation as its full name too, because TZif files have no full names.
         self.format.format_in(ms, &ZoneInfo { offset_s, abbreviation: &name, full_name: &name })
     }
 }

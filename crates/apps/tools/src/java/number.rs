@@ -2,7 +2,7 @@
 
 use headwater_java::{FloatText, parse_float};
 
-/// `Double.valueOf`, without hexadecimal numbers.
+/// Parses a number like Java's `Double.valueOf`, except that hexadecimal notation is unsupported.
 pub fn parse_double(text: &str) -> Option<f64> {
     parse_float(text)
 }

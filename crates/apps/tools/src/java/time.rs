@@ -2,7 +2,7 @@
 
 use headwater_java::calendar::{days_from_civil, days_in_month};
 
-/// `Utils.getDateTime`: milliseconds since 1970; the error is the message of the `ParseException`.
+/// Parses a date and time to epoch milliseconds, like Kafka's `Utils.getDateTime`. The error is the message of the `ParseException`.
 pub fn parse_date_time(text: &str) -> Result<i64, String> {
     let Some((_, time)) = text.split_once('T').filter(|(_, time)| !time.is_empty()) else {
         return Err(
@@ -42,7 +42,7 @@ fn number(rest: &mut &str, delimiter: &str) -> Option<i64> {
     Some(value)
 }
 
-/// `Z`, `+01:30` or `+01`, in minutes.
+/// Parses a UTC offset such as `Z`, `+01:30` or `+01` into minutes.
 fn zone(text: &str) -> Option<i64> {
     if text.starts_with('Z') {
         return Some(0);
@@ -60,7 +60,8 @@ fn zone(text: &str) -> Option<i64> {
     (hours < 24 && minutes < 60).then_some(sign * (hours * 60 + minutes))
 }
 
-/// `Duration.parse`, in milliseconds: `P2DT3H4M5.006S`. The duration and each of its parts may have a sign.
+/// Parses an ISO 8601 duration such as `P2DT3H4M5.006S` into milliseconds, like Java's `Duration.parse`. The duration and each of its
+/// parts may have a sign.
 pub fn parse_duration_ms(text: &str) -> Option<i64> {
     let upper = text.to_ascii_uppercase();
     let (sign, rest) = match upper.strip_prefix('-') {

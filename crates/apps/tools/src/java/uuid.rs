@@ -2,7 +2,7 @@
 
 use headwater_base::Uuid;
 
-/// `Uuid.fromString`; the error is the message of the `IllegalArgumentException`.
+/// Parses a base64 id like Kafka's `Uuid.fromString`. The error is the message of the `IllegalArgumentException`.
 pub fn parse_uuid(text: &str) -> Result<Uuid, String> {
     if text.len() > 24 {
         let prefix: String = text.chars().take(24).collect();

@@ -48,7 +48,7 @@ mod tests {
     #[test]
     fn rules_of_summer_time() {
         let berlin = Zone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").expect("a rule"));
-        // 2026: from 29 March 01:00 UTC to 25 October 01:00 UTC.
+        // In 2026, Berlin's daylight saving time lasts from 29 March 01:00 UTC to 25 October 01:00 UTC.
         let (begin, end) = (1_774_746_000, 1_792_890_000);
         let at = |seconds: i64| berlin.at(seconds).name;
         assert_eq!([at(begin - 1), at(begin), at(end - 1), at(end)], ["CET", "CEST", "CEST", "CET"]);

@@ -1,7 +1,7 @@
 //! Where a line of the help page may be broken: Java's `BreakIterator.getLineInstance`, for ASCII.
 //!
-//! Unlike in Unicode's rules, a line may break after closing punctuation without a space, so `java.lang` has two parts. It does not
-//! break between the digits of a number that starts a part.
+//! Unlike Unicode's line breaking rules, Java allows a break after closing punctuation without a following space, so `java.lang` can
+//! break after the dot. A number that follows a break point is not split between its digits.
 
 /// Splits a line at every allowed break, without dropping characters.
 pub fn parts(line: &str) -> Vec<&str> {

@@ -10,7 +10,7 @@ pub struct Names<'a> {
 }
 
 impl<'a> Names<'a> {
-    /// The names of all `rows`.
+    /// Creates the name lookup for the option definitions in `rows`.
     pub fn new(rows: &'a [Row], abbreviations: bool) -> Self {
         Self { rows, abbreviations }
     }
@@ -33,7 +33,7 @@ impl<'a> Names<'a> {
         found
     }
 
-    /// The option at `index`.
+    /// The definition of the command-line option at `index`.
     pub fn row(&self, index: usize) -> &'a Row {
         &self.rows[index]
     }

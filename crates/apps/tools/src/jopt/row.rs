@@ -16,17 +16,17 @@ pub enum Argument {
 pub enum Kind {
     /// Any text.
     Text,
-    /// `java.lang.Integer`.
+    /// A 32-bit integer argument (`java.lang.Integer`).
     Integer,
     /// `java.lang.Long`.
     Long,
-    /// `java.lang.Double`.
+    /// A floating-point argument (`java.lang.Double`).
     Double,
     /// Text that matches a pattern.
     Pattern {
         /// The pattern on the help page: the converter's `valuePattern`.
         shown: &'static str,
-        /// Whether a value matches.
+        /// Checks whether a command-line value is valid for the option.
         fits: fn(&str) -> bool,
     },
 }
@@ -136,7 +136,7 @@ impl Row {
         self.names.join("/")
     }
 
-    /// The row as Java's `toString` writes it: `[name]`.
+    /// Formats the option's names like joptsimple's `toString`: `[name]`.
     pub fn bracketed(&self) -> String {
         format!("[{}]", self.names.join(", "))
     }

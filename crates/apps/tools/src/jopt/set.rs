@@ -6,7 +6,7 @@ use super::{OptionError, Row};
 #[derive(Debug)]
 pub struct OptionSet<'a> {
     rows: &'a [Row],
-    /// Per row: the arguments, if the option was given.
+    /// For each defined option, its arguments; `None` if the option was not given.
     given: Vec<Option<Vec<String>>>,
     /// The words that are neither options nor their arguments.
     others: Vec<String>,

@@ -33,7 +33,7 @@ pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Res
     };
     let lag = leader.log_end_offset - slowest.log_end_offset;
     if format == Format::Json {
-        // Kafka's format for replica lists is already JSON.
+        // Reuse Kafka's text format for the replica lists, because it is valid JSON.
         let parsed =
             |replicas: &[ReplicaState]| Json::parse(&nodes(replicas, &response)).unwrap_or(Json::Null);
         let status = Json::object([

@@ -8,7 +8,7 @@ pub enum Payload {
     Random(usize),
     /// A random choice from a list.
     OneOf(Vec<Vec<u8>>),
-    /// The record's number.
+    /// The payload is the record's sequence number as decimal text.
     Number,
 }
 

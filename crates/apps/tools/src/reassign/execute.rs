@@ -164,7 +164,7 @@ pub(super) async fn cancel(
         })
         .collect();
     if back.is_empty() {
-        // Kafka prints no newline here.
+        // Omit the trailing newline to match Kafka's output.
         console.text("None of the specified partition moves are active.");
     } else {
         move_replicas(runtime, admin, back, timeout_ms, console).await?;

@@ -73,7 +73,7 @@ pub(super) async fn directories(
     let mut found: BTreeMap<Replica, Directories> =
         replicas.iter().map(|replica| (replica.clone(), Directories::default())).collect();
     for (broker, answer) in admin.describe_log_dirs(&brokers, Some(&partitions)).await {
-        // A failed log directory reports no replicas.
+        // Skip failed log directories, which report no replicas.
         for directory in answer.map_err(execution)?.into_iter().filter(|it| it.error_code == 0) {
             for topic in directory.topics {
                 for it in topic.partitions {
@@ -128,7 +128,7 @@ pub(super) async fn generate(
     console: &mut Console,
 ) -> Result<(), Stop> {
     let mut ids: Vec<i32> = Vec::new();
-    // Java's `split` ignores trailing commas.
+    // Ignore trailing commas in the broker list, as Java's `split` does.
     for word in brokers.trim_end_matches(',').split(',') {
         let wrong =
             || Thrown::new("java.lang.NumberFormatException", format!("For input string: \"{word}\""));

@@ -25,7 +25,7 @@ use crate::jopt::OptionSet;
 use crate::json::Json;
 use crate::table::Table;
 
-/// The exception that is printed without its class name.
+/// The class name of Kafka's `TerseException`, for which the tool prints only the message.
 const TERSE: &str = "org.apache.kafka.server.common.TerseException";
 
 fn terse(message: impl Into<String>) -> Stop {

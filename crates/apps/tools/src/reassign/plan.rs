@@ -72,7 +72,7 @@ fn texts(json: &Json) -> Result<Vec<String>, Thrown> {
     json.items()?.iter().map(text).collect()
 }
 
-/// A list as Java writes it.
+/// Formats a list like Java's `toString`: `[a, b]`.
 pub(super) fn listed<T: ToString>(items: &[T]) -> String {
     format!("[{}]", items.iter().map(T::to_string).collect::<Vec<_>>().join(", "))
 }

@@ -80,7 +80,7 @@ pub(super) async fn between_brokers(
 ) -> Result<(), Stop> {
     let mut moves: BTreeMap<TopicPartition, Move> = BTreeMap::new();
     for (partition, it) in ongoing {
-        // `replicas` already includes the adding replicas.
+        // The source brokers of an ongoing reassignment are `replicas` minus the adding replicas, which that list includes.
         let destinations: BTreeSet<i32> = it.adding_replicas.iter().copied().collect();
         let sources = it.replicas.iter().copied().filter(|broker| !destinations.contains(broker)).collect();
         moves.insert(partition.clone(), Move { sources, destinations });
@@ -109,7 +109,7 @@ pub(super) async fn between_brokers(
         (ConfigResource::new(ResourceType::Topic, topic), changes)
     });
     alter(admin, changes.collect()).await?;
-    // A broker that is down cannot take a setting, and it sends nothing.
+    // Throttle only live brokers: a broker that is down cannot be configured, and sends no data.
     let live = admin.describe_cluster(false).await.map_err(execution)?.brokers;
     brokers.retain(|broker| live.iter().any(|it| it.broker_id == *broker));
     let rates = || vec![set(LEADER_RATE, rate.to_string()), set(FOLLOWER_RATE, rate.to_string())];

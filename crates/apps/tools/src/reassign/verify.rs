@@ -111,7 +111,8 @@ pub(super) async fn verify(
     Ok(())
 }
 
-/// Kafka tolerates nonexistent partitions, but throws if the index equals the topic's partition count.
+/// Returns the `IndexOutOfBoundsException` that Kafka's tool throws if a partition index equals the topic's partition count. Kafka
+/// tolerates other nonexistent partitions.
 fn one_too_far(partition: &TopicPartition, now: &Assignments) -> Option<Thrown> {
     let count = now.keys().filter(|it| it.topic == partition.topic).count();
     let message = || format!("Index {count} out of bounds for length {count}");

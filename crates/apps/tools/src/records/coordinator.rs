@@ -12,7 +12,7 @@ pub struct CoordinatorRecord {
     pub key: Json,
     /// Version and content of its value; `None` is a tombstone.
     pub value: Option<(i16, Json)>,
-    /// The name of the value's message.
+    /// The name of the message type that encodes the record's value.
     pub value_name: String,
 }
 

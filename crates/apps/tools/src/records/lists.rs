@@ -68,7 +68,7 @@ const GROUP: &[&str] = &[
 /// Keys and values in `__transaction_state`.
 const TRANSACTION: &[&str] = &[spec!("transaction/00_transaction_log.txt")];
 
-/// Keys and values in `__share_group_state`.
+/// The schema definitions of the record keys and values in `__share_group_state`.
 const SHARE: &[&str] = &[spec!("share/00_share_snapshot.txt"), spec!("share/01_share_update.txt")];
 
 /// Control records, and the subscriptions and assignments of the classic consumer protocol.
@@ -87,14 +87,14 @@ pub fn metadata_record(key: i16) -> Option<Message> {
     METADATA.iter().flat_map(|text| Message::parse_all(text)).find(|message| message.key == key)
 }
 
-/// Which topic a coordinator's record is from.
+/// The kind of coordinator that wrote a record, and thus its internal topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Coordinator {
-    /// `__consumer_offsets`.
+    /// The group coordinator's topic, `__consumer_offsets`.
     Group,
-    /// `__transaction_state`.
+    /// The transaction coordinator's topic, `__transaction_state`.
     Transaction,
-    /// `__share_group_state`.
+    /// The share coordinator's topic, `__share_group_state`.
     Share,
 }
 

@@ -83,7 +83,7 @@ impl Message {
         Some(message)
     }
 
-    /// Whether a version exists.
+    /// Whether `version` is a valid version of this message.
     pub fn has_version(&self, version: i16) -> bool {
         self.valid.contain(version)
     }

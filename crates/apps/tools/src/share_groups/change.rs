@@ -49,7 +49,7 @@ pub(super) async fn delete_groups(
         };
         failed.push((group, Thrown::new(class, message)));
     }
-    // Kafka copies the failures into a `HashMap` sized to fit, which determines their order.
+    // Print failures in the same order as Kafka's tool, which iterates over a `HashMap` whose capacity depends on their number.
     let mut failed = hash_order(failed, |(group, _)| string_hash(group));
     let room = if failed.is_empty() { 16 } else { failed.len() * 4 / 3 + 1 };
     let mut deleted = Vec::new();

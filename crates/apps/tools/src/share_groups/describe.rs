@@ -84,7 +84,7 @@ pub(super) async fn describe(
             _ => {}
         }
         listing.rows.extend(rows);
-        // Kafka's tool prints a table for each group.
+        // In Kafka's output format, print a separate table for each group.
         if format == Format::Kafka && !listing.rows.is_empty() {
             console.line("");
             listing.show(format, console);

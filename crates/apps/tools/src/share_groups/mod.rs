@@ -104,7 +104,7 @@ async fn share_groups(admin: &Admin) -> Result<Vec<ListedGroup>, Thrown> {
     groups_in(admin, &[]).await.map_err(|thrown| thrown.wrapped(RUNTIME_EXCEPTION))
 }
 
-/// An error as Java's `Future.get` throws it.
+/// Wraps an error in an `ExecutionException`, as Java's `Future.get` does.
 fn from_future(error: Error) -> Thrown {
     Thrown::from(error).wrapped(EXECUTION_EXCEPTION)
 }

@@ -73,7 +73,7 @@ pub(super) async fn groups(
     Ok(())
 }
 
-/// Returns the last failure of each group that had one.
+/// Deletes the groups' internal topics, and returns the last error of each group for which a deletion failed.
 async fn delete_topics<'a>(
     admin: &Admin,
     topics: &'a BTreeMap<String, Vec<String>>,

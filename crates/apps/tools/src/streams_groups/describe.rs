@@ -142,7 +142,8 @@ async fn state_row(admin: &Admin, group: &DescribedGroup, verbose: bool) -> Resu
     Ok(row)
 }
 
-/// The input partitions of the active tasks. Except in Kafka's format, also all that have a committed offset.
+/// The offset table's rows: one for each input partition of an active task and, except in Kafka's output format, for each partition with
+/// a committed offset.
 async fn offset_rows(
     admin: &Admin,
     group: &DescribedGroup,
@@ -192,7 +193,8 @@ fn active_partitions(group: &DescribedGroup) -> BTreeSet<TopicPartition> {
     partitions
 }
 
-/// Omits partitions that do not exist: a topic can have fewer partitions than its subtopology has tasks.
+/// Lists the partitions' offsets for `spec`. Omits partitions that do not exist: a topic can have fewer partitions than its subtopology
+/// has tasks.
 async fn log_offsets(
     admin: &Admin,
     partitions: &BTreeSet<TopicPartition>,

@@ -90,7 +90,7 @@ async fn list(
             STATES.join(", ")
         ))
     })?;
-    // Filtered here, because Apache Kafka's filter does not know NotReady by that name.
+    // Filter the groups by state in the client, because Apache Kafka's ListGroups filter does not recognize the name NotReady.
     let mut groups = streams_groups(admin).await?;
     groups.retain(|group| states.is_empty() || states.contains(&group.group_state.as_str()));
     if format == Format::Kafka && !options.has("state") {
@@ -105,7 +105,7 @@ async fn list(
 
 const RUNTIME_EXCEPTION: &str = "java.lang.RuntimeException";
 
-/// An error as Java's `Future.get` throws it.
+/// Wraps an error in an `ExecutionException`, as Java's `Future.get` does.
 fn from_future(error: Error) -> Thrown {
     Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
 }

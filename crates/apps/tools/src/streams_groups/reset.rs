@@ -66,7 +66,7 @@ async fn reset_group(
         targets::check(admin, &partitions).await?;
         let committed = committed_offsets(admin, id).await?;
         if !partitions.iter().all(|partition| committed.contains_key(partition)) {
-            // Kafka's tool goes on and deletes the internal topics, although it has reset nothing.
+            // Stop here. Kafka's tool would continue and delete the internal topics, although it has reset no offsets.
             print_error(console, &format!("One or more topics are not part of the group '{id}'."));
             return Ok(Vec::new());
         }

@@ -49,7 +49,7 @@ pub(super) async fn describe(
     outcome
 }
 
-/// The format of `Topology.describe` in Kafka Streams.
+/// Formats a topology like `Topology.describe` in Kafka Streams.
 fn text(topology: &TopologyDescription) -> String {
     let mut text = "Topologies:\n".to_owned();
     for it in &topology.subtopologies {

@@ -1,8 +1,8 @@
 //! `kafka-streams-application-reset`: resets an application's input offsets and deletes its internal topics
 //! (`org.apache.kafka.tools.StreamsResetter`).
 //!
-//! Kafka's tool does not see the members of a streams group, and deletes the internal topics of such an application while it runs.
-//! Here they count as those of a classic group do, also for `--force`; and `--dry-run` removes no members.
+//! Kafka's tool does not detect the members of a streams group, and so deletes the internal topics of a running application. This tool
+//! treats them like classic group members, also for `--force`; and `--dry-run` removes no members.
 
 mod options;
 mod positions;
@@ -23,7 +23,8 @@ struct Reset<'a> {
     options: &'a OptionSet<'a>,
     application: String,
     dry_run: bool,
-    /// `auto.offset.reset=earliest`: where `--shift-by` starts in a partition without a committed offset.
+    /// Whether `auto.offset.reset` is `earliest`. If so, `--shift-by` starts from the log start offset in a partition without a committed
+    /// offset.
     starts_at_earliest: bool,
 }
 
@@ -138,7 +139,7 @@ impl Reset<'_> {
                 self.admin.remove_group_members(group, members.into_iter().map(member).collect()).await;
             removed.map_err(from_future)?.into_iter().map(|it| it.1).collect()
         };
-        // An unknown member has left by itself.
+        // Ignore UNKNOWN_MEMBER_ID, which means that the member has already left the group.
         let mut errors = results.into_iter().filter_map(Result::err);
         errors
             .find(|error| !error.is(ErrorCode::UnknownMemberId))

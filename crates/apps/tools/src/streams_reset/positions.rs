@@ -16,7 +16,7 @@ use crate::java::{hash_order, hash_order_sized, parse_date_time, parse_duration_
 const PARSE_EXCEPTION: &str = "java.text.ParseException";
 
 impl Reset<'_> {
-    /// Returns whether all named topics exist.
+    /// Resets the offsets of the input and intermediate topics, and returns whether all of those topics exist.
     pub(super) async fn reset_offsets(
         &self,
         existing: &[String],

@@ -28,7 +28,7 @@ impl TopicSpec {
     }
 }
 
-/// `0:1,1:0`: the brokers of each partition.
+/// Parses a replica assignment such as `0:1,1:0` into the broker ids of each partition.
 fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
     let mut all: Vec<(i32, Vec<i32>)> = Vec::new();
     if text.is_empty() {

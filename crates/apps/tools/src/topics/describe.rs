@@ -11,7 +11,7 @@ use crate::jopt::OptionSet;
 use crate::json::Json;
 use crate::table::{Cell, Table};
 
-/// `ConfigSource.DEFAULT_CONFIG`.
+/// The DescribeConfigs source id of a setting that has its default value (`ConfigSource.DEFAULT_CONFIG`).
 const DEFAULT_CONFIG: i8 = 5;
 
 /// An ongoing partition reassignment.

@@ -1,6 +1,7 @@
 //! `kafka-topics`: creates, deletes, describes and alters topics (`org.apache.kafka.tools.TopicCommand`).
 //!
-//! Unlike Kafka's tool, it leaves the validation of topic settings to the broker, so that Headwater's own are accepted too.
+//! Unlike Kafka's `kafka-topics`, this tool leaves the validation of topic settings to the broker, so that Headwater-specific settings
+//! are accepted too.
 
 mod create;
 mod describe;
@@ -24,7 +25,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     let options = parse(options::OPTIONS, false, &arguments)?;
     options::check(console, &options, &arguments)?;
     let properties = properties_of(&options)?;
-    // Client configuration errors are printed differently from later errors.
+    // Validate the client configuration first, because its errors are printed differently from later ones.
     admin_config(&properties)?;
     match with_admin(&properties, async |admin| act(admin, &options, format, console).await) {
         Ok(()) => Ok(0),

@@ -41,7 +41,7 @@ impl Tool<'_> {
         let Some(coordinator_epoch) = self.values.integer("coordinator_epoch") else {
             return Err(missing(console, "coordinator-epoch"));
         };
-        // A producer that hangs in its first transaction has coordinator epoch −1, but real epochs start at 0.
+        // Raise the coordinator epoch to at least 0: a producer that hangs in its first transaction has −1, which is not a real epoch.
         let coordinator_epoch = coordinator_epoch.max(0);
         Ok(AbortTransaction { partition, producer_id, producer_epoch, coordinator_epoch })
     }

@@ -150,7 +150,8 @@ impl Tool<'_> {
                 }
             }
         }
-        // Kafka's `computeIfAbsent` puts the newest entry first in a `HashMap` bucket.
+        // Reverse the producers to match the output order of Kafka's tool, whose `computeIfAbsent` puts the newest entry first in a
+        // `HashMap` bucket.
         by_producer.reverse();
         let by_producer = hash_order(by_producer, |(id, _)| long_hash(*id));
         let hangs = |(partition, producer): &Open| {

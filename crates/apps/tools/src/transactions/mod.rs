@@ -109,7 +109,7 @@ impl Tool<'_> {
         }
     }
 
-    /// `--topic` and `--partition`.
+    /// The topic partition that `--topic` and `--partition` specify.
     fn partition(&self) -> TopicPartition {
         TopicPartition {
             topic: self.values.text("topic").unwrap_or_default(),

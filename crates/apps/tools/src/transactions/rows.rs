@@ -26,7 +26,7 @@ pub fn show(format: Format, columns: &[Column], rows: &[Vec<Json>], console: &mu
     }
 }
 
-/// `ToolsUtils.prettyPrintTable`.
+/// Prints a table with padded, tab-separated columns, like Kafka's `ToolsUtils.prettyPrintTable`.
 fn kafka(headers: &[&str], rows: &[Vec<Json>], console: &mut Console) {
     let header = headers.iter().map(|header| (*header).to_owned()).collect::<Vec<_>>();
     let rows = rows.iter().map(|row| row.iter().map(text).collect());

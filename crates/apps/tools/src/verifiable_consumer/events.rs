@@ -73,7 +73,7 @@ async fn write(shared: Rc<Shared>, mut output: Output) {
     }
 }
 
-/// `{"topic": …, "partition": …}` with further fields.
+/// Builds a JSON object with `topic`, `partition` and the numeric fields in `more`.
 pub(super) fn partition_json<const N: usize>(topic: &str, partition: i32, more: [(&str, i64); N]) -> Json {
     let mut members = vec![
         ("topic".to_owned(), Json::text(topic)),

@@ -70,7 +70,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
         }
         events.tell("shutdown_complete", []);
         if signal.is_none() {
-            // Kafka's tool also emits this event on a normal exit.
+            // Emit `shutdown_requested` on a normal exit too, as Kafka's tool does.
             events.tell("shutdown_requested", []);
         }
         events.written().await;

@@ -24,9 +24,9 @@ pub(super) fn parser() -> Parser {
     reading(membership(parser))
 }
 
-/// An option with a name for its value.
+/// Declares a command-line option whose value is shown as `metavar` in the help.
 fn named(flag: &'static str, dest: &'static str, metavar: &'static str, help: &str) -> Argument {
-    // Leaking is harmless: the slice is needed until the tool exits.
+    // Leak the flag list to get a `'static` slice; it is needed until the tool exits anyway.
     option(Box::leak(Box::new([flag])), help).dest(dest).metavar(metavar)
 }
 
@@ -49,7 +49,7 @@ fn membership(parser: Parser) -> Parser {
         .argument(named("--group-instance-id", "groupInstanceId", "GROUP-INSTANCE-ID", instance))
 }
 
-/// Adds the options for records and offsets.
+/// Adds the command-line options that control consumption: message limit, timeouts, auto-commit, offset reset and assignment strategy.
 fn reading(parser: Parser) -> Parser {
     let most = "Consume this many messages. If -1 (the default), the consumer will consume until the process is killed externally";
     let session = "Set the consumer's session timeout, note that this configuration is not supported when group protocol is \

@@ -1,4 +1,5 @@
-//! The credentials of an ECS task or an EKS pod. `object_store` has no provider for a full URI without a token file.
+//! Fetches the AWS credentials of an ECS task or EKS pod. This is implemented here because `object_store` does not support
+//! `AWS_CONTAINER_CREDENTIALS_FULL_URI` without a token file.
 
 use std::net::IpAddr;
 
@@ -14,7 +15,7 @@ use super::renewal::Issuer;
 use crate::environment::Environment;
 
 const FULL_URI: &str = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
-/// The agents of ECS and of EKS Pod Identity.
+/// The IP addresses of the credential agents of ECS and EKS Pod Identity.
 const AGENT_HOSTS: [&str; 3] = ["169.254.170.2", "169.254.170.23", "[fd00:ec2::23]"];
 
 pub(crate) struct Container {
@@ -53,7 +54,7 @@ struct ContainerProvider {
 impl Issuer for ContainerProvider {
     async fn issue(&self) -> Result<(AwsCredential, Timestamp)> {
         let Self { container, client } = self;
-        // The file's content changes.
+        // Read the authorization token file for each request, because the token is rotated.
         let token = match &container.token_file {
             Some(path) => Some(tokio::fs::read_to_string(path).await.map_err(|error| {
                 ConnectError::retriable(format!("Cannot read {path}: {error}")).with_source(error)

@@ -21,10 +21,12 @@ use container::Container;
 pub(crate) const KEY_ID: &str = "aws.access.key.id";
 pub(crate) const SECRET_KEY: &str = "aws.secret.access.key";
 pub(crate) const SESSION_TOKEN: &str = "aws.session.token";
-/// Ways to get credentials that are not implemented. Ignoring one would select another identity.
+/// AWS profile settings that select unsupported credential sources. They cause an error, because ignoring one would authenticate as a
+/// different identity.
 const UNSUPPORTED_IN_PROFILES: [&str; 5] =
     ["role_arn", "credential_process", "sso_session", "sso_start_url", "login_session"];
-/// Outside AWS nothing responds at the metadata address, and validation should report that soon.
+/// The connect timeout for local credential endpoints such as instance metadata. It is short, so that validation fails quickly outside
+/// AWS, where they do not respond.
 const LOCAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -83,7 +85,7 @@ impl Source {
         })
     }
 
-    /// The provider caches temporary credentials, and renews them before they expire.
+    /// Builds this source's credential provider, which caches temporary credentials and renews them before they expire.
     pub fn provider(self, proxy: Option<Proxy>) -> Result<AwsCredentialProvider> {
         let remote = || Options { request_timeout: REQUEST_TIMEOUT, ..Options::new(Tls::system()) };
         let local = || Client::new(&Options { connect_timeout: LOCAL_CONNECT_TIMEOUT, ..remote() });
@@ -147,7 +149,7 @@ fn checked_key(names: [&str; 3], values: [Option<&str>; 3]) -> Result<Option<Aws
     }
 }
 
-/// `object_store` exposes its providers only through a store, which is never used.
+/// Gets the credential provider from a dummy S3 store, because `object_store` exposes its providers only through a store.
 fn provider_of(builder: AmazonS3Builder, client: Client) -> Result<AwsCredentialProvider> {
     let retry = RetryConfig { max_retries: 1, ..RetryConfig::default() };
     let store =
@@ -157,7 +159,7 @@ fn provider_of(builder: AmazonS3Builder, client: Client) -> Result<AwsCredential
         .map_err(|error| ConnectError::config(error.to_string()).with_source(error))
 }
 
-/// Names the source in a provider's errors.
+/// Wraps an AWS credential provider and adds the name of the credential source to its errors.
 #[derive(Debug)]
 struct Named {
     name: &'static str,
@@ -179,7 +181,7 @@ impl CredentialProvider for Named {
     }
 }
 
-/// The inverse of [`connect_error`].
+/// Wraps a `ConnectError` in an `object_store` error, from which [`connect_error`] extracts it again.
 fn store_error(error: ConnectError) -> object_store::Error {
     object_store::Error::Generic { store: "AWS", source: Box::new(error) }
 }

@@ -1,4 +1,5 @@
-//! CSV with a header row. Cells stay text: only their user knows whether `01/02` or `007` is something else.
+//! Reads CSV files with a header row. All cells are strings; types are not inferred, because values such as `01/02` or `007` are
+//! ambiguous.
 
 use std::io;
 
@@ -62,7 +63,7 @@ fn used<'a, 'b>(cells: &'a [&'b str]) -> &'a [&'b str] {
 }
 
 impl Header {
-    /// `shared` is the schema of the previous header, which is reused if it is equal.
+    /// Builds the record schema from a CSV header row. `shared` is the previous header's schema, which is reused if it is equal.
     pub fn new(cells: &[&str], line: u64, shared: &mut Option<Schema>) -> Result<Self, String> {
         if cells.len() > MAX_COLUMNS {
             return Err(format!("the header row has more than {MAX_COLUMNS} columns"));
@@ -87,7 +88,7 @@ impl Header {
         Ok(Self { schema, line })
     }
 
-    /// An empty cell is null, and so is a blank row.
+    /// Converts a CSV row to a struct. An empty cell becomes a null field, and a blank row a null value.
     pub fn value(&self, cells: &[&str]) -> Result<SchemaAndValue, String> {
         let (columns, used) = (self.schema.fields().len(), used(cells).len());
         if used == 0 {

@@ -26,7 +26,7 @@ impl FileStamp {
     }
 }
 
-/// The start of a line.
+/// The byte position and line count at the start of a line in a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Place {
     pub position: u64,
@@ -96,7 +96,7 @@ impl Cursor {
         }
     }
 
-    /// Returns the cursor moved to another position. The cursor must match the file.
+    /// Returns a read position at `next` in the file, with updated checksums. The current position's checksums must still match the file.
     pub fn moved(
         &self,
         next: Place,

@@ -35,7 +35,7 @@ enum Format {
     Csv(Box<Rows>, Header),
 }
 
-/// A row's first line, and its value or why it has none. The value of a blank row is null.
+/// The line number at which a row starts, and its parsed value or an error message. A blank row has a null value.
 type Row = (u64, Result<SchemaAndValue, String>);
 
 impl Reader<'_> {
@@ -81,7 +81,8 @@ impl Reader<'_> {
         Ok(batch)
     }
 
-    /// Moves to the first row that is new or has grown. Returns the stored open row if no line break follows it yet.
+    /// Seeks to the first row that is unread or has grown since the stored position. If the last row read had no line break and still has
+    /// none, returns that row's position.
     fn resume(&self, text: &mut TextFile<'_>, stored: &Cursor) -> io::Result<Option<Place>> {
         if stored.next.position <= text.position() {
             return Ok(None);
@@ -113,7 +114,7 @@ impl Reader<'_> {
         ConnectError::data(format!("{} line {line}: {problem}", self.name))
     }
 
-    /// Reads up to the first row of data. None if the file ends before that.
+    /// Determines the file's format by reading up to the first data row. `None` if the file ends before that.
     fn format(&self, text: &mut TextFile<'_>, shared_schema: &mut Option<Schema>) -> Result<Option<Format>> {
         let failed = |error| self.read_error(error);
         let mut separator = self.settings.separator.map(|separator| separator.0);

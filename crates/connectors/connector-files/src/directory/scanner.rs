@@ -22,10 +22,10 @@ pub(super) struct Scanner {
     last_scan: Option<Instant>,
     /// The size and stamp of the files that have been read to their end.
     finished: HashMap<String, (u64, FileStamp)>,
-    /// Converters cache by a schema's identity, so files with the same header share one.
+    /// The schema of the last CSV header. Files with the same header share it, because converters cache by schema identity.
     schema: Option<Schema>,
     skipped_rows: i64,
-    /// The status for a file of this scan whose last row is held back.
+    /// The progress status to report if the current scan is waiting for a file's last row to be completed.
     waiting: Option<Progress>,
 }
 
@@ -44,7 +44,7 @@ impl Scanner {
         }
     }
 
-    /// A batch without offsets if no file has anything new.
+    /// Reads the next batch of new rows. The batch has no offsets if no file has new content.
     pub fn next_batch(&mut self) -> Result<SourceBatch> {
         let directory = self.settings.directory.resolve(&self.context)?;
         if self.pending.is_empty()
@@ -55,7 +55,7 @@ impl Scanner {
             self.scan(&directory).map_err(io_error("list", &self.settings.directory))?;
         }
         while let Some(name) = self.pending.first().cloned() {
-            // A link can lead out of the allowed directories.
+            // Check each file's path, because a symbolic link can lead out of the allowed directories.
             let batch = match self.context.allowed_path(directory.join(&name)) {
                 Ok(path) => self.read(&name, &path)?,
                 Err(refusal) => {

@@ -1,4 +1,5 @@
-//! The lines of a file that a person saved. A byte order mark selects UTF-16; otherwise a line is UTF-8 or, if invalid, Windows-1252.
+//! Reads the lines of a text file and detects its encoding. A byte order mark selects UTF-16; otherwise a line is UTF-8 or, if invalid,
+//! Windows-1252.
 
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom, Take};
@@ -80,7 +81,7 @@ impl<'a> TextFile<'a> {
         self.lines.is_unterminated
     }
 
-    /// Whether the last line returned may be the start of a longer one.
+    /// Whether the last line returned may be incomplete: it has no line break, and the file may still be written to.
     pub fn line_may_grow(&self) -> bool {
         self.is_unterminated() && self.upload != Upload::Finished
     }
@@ -108,7 +109,7 @@ impl<'a> TextFile<'a> {
             }
         }
         self.line_number += 1;
-        // Files that were concatenated have a mark in the middle.
+        // Strip a byte order mark from any line, because concatenated files have one in the middle.
         Ok(Some(self.line.trim_start_matches('\u{feff}')))
     }
 }

@@ -1,4 +1,5 @@
-//! Whether a file may still grow. A stalled upload looks like a file whose last line has no line break.
+//! Decides whether an input file is still being uploaded. This determines whether a last line without a line break is read, since it may
+//! be incomplete.
 
 use std::fs::Metadata;
 use std::io;
@@ -8,7 +9,7 @@ use super::Settings;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Upload {
-    /// Only lines with a line break are read.
+    /// The file may still be growing, so only lines that end in a line break are read.
     Active,
     /// The file was not modified recently. A last line without a line break is read if its syntax proves that it is complete.
     Idle,
@@ -18,7 +19,7 @@ pub(super) enum Upload {
 
 impl Upload {
     pub fn of(metadata: &Metadata, settings: &Settings) -> io::Result<Self> {
-        // A time in the future comes from another machine's clock.
+        // Use the absolute difference as the file's age, because another machine's clock can set a modification time in the future.
         let age = metadata.modified()?.elapsed().unwrap_or_else(|future| future.duration());
         // A write sets both ctime and mtime. A later ctime indicates a finished upload: a rename, or restoring the mode or mtime after
         // a copy.

@@ -16,7 +16,7 @@ fn settings(scratch: &TestDirectory, more: &[(&str, &str)]) -> Properties {
     properties(&[&common, more].concat())
 }
 
-/// Items go into files of 70, alternately CSV in UTF-16 with a cell of two lines, and JSON Lines.
+/// A source fixture that writes 70 items per file, alternating between UTF-16 CSV with a two-line cell and JSON Lines.
 struct Items(TestDirectory);
 
 impl SourceFixture for Items {
@@ -61,7 +61,8 @@ async fn start(scratch: &TestDirectory, more: &[(&str, &str)]) -> (Box<dyn Sourc
     )
 }
 
-/// The values up to the second idle poll, by which the directory has been scanned, and then the error if there is one.
+/// Polls the task until two polls were empty, which guarantees a directory scan. Returns the record values, followed by the error message
+/// if a poll failed.
 async fn drain(task: &mut Box<dyn SourceTask>) -> Vec<String> {
     let (mut values, mut idle_polls) = (Vec::new(), 0);
     while idle_polls < 2 {

@@ -16,7 +16,7 @@ use settings::{OnError, OnNull, Settings, SinkConfig};
 /// A request gets no further record after this size.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
-/// Confluent's `HttpSinkConnector`.
+/// A sink connector that sends records to an HTTP API, compatible with Confluent's `HttpSinkConnector`.
 pub struct HttpSink;
 
 #[async_trait]
@@ -119,7 +119,8 @@ impl Destination for HttpApi {
 }
 
 impl HttpApi {
-    /// The request that starts with the first record; `None` if that record is omitted, and an error if it is bad.
+    /// Builds one HTTP request from the leading records that can be sent together. Returns `None` if the first record is to be skipped,
+    /// and an error if it is invalid.
     fn batch(&self, records: &[SinkRecord]) -> Result<Option<Batch>> {
         let Some((head, first)) = self.request(&records[0])? else { return Ok(None) };
         if head.method == Method::DELETE {

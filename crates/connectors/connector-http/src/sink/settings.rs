@@ -1,4 +1,4 @@
-//! The sink's settings, and the request that they make of a record.
+//! The HTTP sink's settings, and how they turn a record into an HTTP request.
 
 use headwater_connect_data::java::literal_text;
 use headwater_connect_data::json::{self, Members};
@@ -130,7 +130,8 @@ impl Settings {
             max_records: config.max_records,
             on_null: config.on_null,
             bad_statuses: config.bad_statuses.clone(),
-            // A dead-letter queue gets the records that `behavior.on.error` would only skip.
+            // With `errors.tolerance=all`, report failed records to the worker, so that they reach the dead-letter queue instead of being
+            // skipped by `behavior.on.error`.
             on_error: if config.tolerance == ErrorTolerance::All { OnError::Report } else { config.on_error },
         })
     }

@@ -83,7 +83,8 @@ impl Fixture {
             .collect()
     }
 
-    /// The indexes of the bad records.
+    /// Sends the records through an HTTP sink task to a mock server that responds with `statuses`. Returns the indexes of the rejected
+    /// records.
     async fn put(
         &self,
         properties: &Properties,

@@ -1,4 +1,5 @@
-//! The source: requests the next page of each entity at once while its position moves, and otherwise after an interval.
+//! The HTTP source connector. It requests an entity's next page immediately while the offset advances, and otherwise after the polling
+//! interval.
 
 mod page;
 mod seen;
@@ -22,7 +23,7 @@ use settings::{Settings, SourceConfig};
 
 const MAX_POLL_WAIT: Duration = Duration::from_millis(500);
 
-/// Confluent's `HttpSourceConnector`.
+/// A source connector that polls an HTTP API, compatible with Confluent's `HttpSourceConnector`.
 pub struct HttpSource;
 
 #[async_trait]
@@ -43,7 +44,7 @@ impl Connector for HttpSource {
         configure(properties, context).err().into_iter().collect()
     }
 
-    /// The connectivity check sends nothing to the API itself, where a request could consume records or a quota.
+    /// Checks connectivity without sending a request to the source API, because a request could consume records or quota.
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let Ok((_, mut endpoint)) = configure(properties, context) else { return Vec::new() };
         endpoint.check().await.err().into_iter().collect()
@@ -135,7 +136,7 @@ impl SourceTask for Task {
         warnings.into_iter().for_each(|warning| self.context.warn(warning));
         tracing::debug!(entity = entity.name, records = records.len(), "read a page");
         let has_moved = self.settings.has_offset && next.offset != entity.position.offset;
-        // An API can return a new cursor with every empty page.
+        // Wait after an empty page even if the offset has changed, because an API can return a new cursor with every empty page.
         let wait = if has_moved && !records.is_empty() { Duration::ZERO } else { self.settings.interval };
         entity.due = Instant::now() + wait;
         if next != entity.position {

@@ -15,7 +15,7 @@ pub(super) struct Position {
     pub offset: String,
     /// The records of the page at `offset` that are already produced. The last page has no next cursor, so it is requested again.
     seen: SeenRecords,
-    /// With `CHAINING`, the most records that a response has had.
+    /// In the `CHAINING` offset mode, the largest number of records seen in one response, which estimates the API's page size.
     page_size: usize,
 }
 
@@ -52,7 +52,8 @@ impl Page {
         let data = body.map_or(Ok(Some("null")), |body| find(body, &settings.data_pointer))?;
         let items = data.map_or(Ok(Vec::new()), items)?;
         let mut warnings = Vec::new();
-        // Many APIs leave out an empty array, but the pointer may also be wrong.
+        // Only warn if the response has nothing at the data JSON pointer: many APIs omit an empty array, but the pointer may also be
+        // wrong.
         if data.is_none() {
             let pointer = &settings.data_pointer;
             warnings.push(format!("A response had nothing at {pointer}. If no records arrive, check http.response.data.json.pointer."));
@@ -97,7 +98,8 @@ impl Page {
     }
 }
 
-/// The new items and the next position with `CHAINING`.
+/// Implements the `CHAINING` offset mode, in which the next request's offset comes from the returned items. Returns the items not seen
+/// before, and the next position.
 fn chain<'a>(
     items: &[&'a str],
     pointer: &str,
@@ -110,7 +112,7 @@ fn chain<'a>(
             .ok_or_else(|| ConnectError::fatal(format!("a record has no offset at {pointer}")))
     };
     let offsets = items.iter().map(offset_of).collect::<Result<Vec<_>>>()?;
-    // An API whose lower bound is inclusive repeats the records with the request's offset.
+    // Deduplicate the leading records that have the requested offset, which an API with an inclusive lower bound returns again.
     let repeated = offsets.iter().take_while(|it| **it == position.offset).count();
     let mut new = position.seen.unseen(&items[..repeated], key_pointer);
     new.extend(&items[repeated..]);

@@ -1,4 +1,4 @@
-//! Identifies the written records of a page that is requested again.
+//! Tracks which records of an HTTP response page were already produced, so that they are skipped when the page is requested again.
 
 use std::collections::HashMap;
 
@@ -12,7 +12,7 @@ pub(super) const MAX_HASHES: usize = 10_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct SeenRecords {
     pub count: usize,
-    /// Sorted. Without hashes, the first `count` records are the written ones.
+    /// The sorted hashes of the page's produced records. If it is empty, the first `count` records count as produced.
     hashes: Vec<u64>,
 }
 
@@ -46,7 +46,8 @@ impl SeenRecords {
         let mut remaining = HashMap::<u64, isize>::new();
         self.hashes.iter().for_each(|hash| *remaining.entry(*hash).or_default() += 1);
         let is_new = |item: &&str| {
-            // The offset may have been stored without a key pointer.
+            // Match by the hash of the whole item first, because the offset may have been stored before a key JSON pointer was
+            // configured.
             let by_text = Some(hash(item)).filter(|hash| remaining.contains_key(hash));
             let count = remaining.entry(by_text.unwrap_or_else(|| identity(item, key_pointer))).or_default();
             *count -= 1;
@@ -56,13 +57,14 @@ impl SeenRecords {
     }
 }
 
-/// The key is preferred, because a field such as a signed URL changes the text in each response.
+/// The hash that identifies an item: that of its key, or else of its text. The key is preferred, because a field such as a signed URL
+/// changes the text in each response.
 fn identity(item: &str, key_pointer: Option<&str>) -> u64 {
     let key = key_pointer.and_then(|pointer| scalar(item, pointer).ok().flatten());
     hash(key.as_deref().unwrap_or(item))
 }
 
-/// FNV-1a. It is stored in offsets, so it must not change.
+/// The FNV-1a hash of an item. Source offsets store these hashes, so the algorithm must not change.
 fn hash(item: &str) -> u64 {
     item.bytes()
         .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))

@@ -1,4 +1,4 @@
-//! The source's settings, and the request that they make for an offset.
+//! The HTTP source connector's settings, and building the HTTP request for a source offset.
 
 use std::time::Duration;
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::settings::URL;
 use super::*;
 
-/// Pages of 30 items. Three consecutive items have the same time.
+/// A mock API handler that returns items in pages of 30. Items share timestamps in groups of three.
 fn list(count: &mut u64, request: Request) -> Reply {
     let number =
         |name: &str| request.parameter(name).map(|text| text.trim_start_matches("a/&+").parse().unwrap_or(0));
@@ -104,7 +104,8 @@ async fn a_data_pointer_that_finds_nothing_is_a_warning() {
     assert!(context.report().warnings[0].contains("nothing at /item"));
 }
 
-/// Each page is read by a new task. Its letters are the ids of records with the same time. Returns the written ids and the warnings.
+/// Reads each of `pages` from a mock HTTP server with a new source task. Each character of a page is the id of one record, and all
+/// records have the same timestamp. Returns the produced ids and the warnings.
 async fn read_pages(mode: &str, stored: Fields, pages: &[&str]) -> Result<(String, Vec<String>)> {
     let server = TestServer::start(String::new(), |page, _| {
         Reply::new(200, json!(Vec::from_iter(page.chars().map(|id| json!({"id": id, "time": 1})))))

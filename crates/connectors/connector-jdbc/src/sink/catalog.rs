@@ -1,4 +1,5 @@
-//! What the catalog says about a target table beyond its columns' names, and whether the order of its changes can matter.
+//! Reads a target table's column details, unique indexes and triggers from the database catalog, and determines whether the order of
+//! writes to it matters.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,7 @@ pub(super) struct ColumnDefinition {
     pub type_name: String,
     /// Whether texts with different bytes are different keys, except for trailing spaces.
     pub compares_bytes: bool,
-    /// `GENERATED ALWAYS AS IDENTITY`, which an update cannot set.
+    /// Whether the column is `GENERATED ALWAYS AS IDENTITY`, so that an UPDATE cannot set it.
     pub is_insert_only: bool,
     /// Further column attributes, used only to detect a changed definition.
     details: String,
@@ -35,7 +36,7 @@ pub(super) enum Triggers {
 }
 
 impl Definition {
-    /// A table that does not exist has no columns.
+    /// Reads a table's definition from the database catalog. The result has no columns if the table does not exist.
     pub(super) async fn read(connection: &mut Connection, table: &TableName) -> Result<Self> {
         let queries = Queries::new(table, connection.dialect());
         let column = |row: &Row| {
@@ -65,7 +66,8 @@ impl Definition {
     }
 }
 
-/// Whether it is a plain table whose rows no foreign key, rule or second unique constraint relates to other rows.
+/// Whether changes to different rows of `table` can be reordered: it is a plain table without a foreign key, rule or second unique
+/// constraint.
 pub(super) async fn has_independent_rows(connection: &mut Connection, table: &TableName) -> Result<bool> {
     let sql = Queries::new(table, connection.dialect()).independence();
     Ok(connection.query_cell(&sql).await?.is_true())
@@ -129,7 +131,8 @@ impl Queries {
         }
     }
 
-    /// NULL without triggers, and 1 if one runs after the statement.
+    /// The catalog query for the table's triggers. Its result is NULL if there are none, 1 if one runs after the whole statement, and
+    /// otherwise 0.
     fn triggers(&self) -> String {
         let Self { schema, name, tree, .. } = self;
         match self.dialect {
@@ -175,7 +178,8 @@ impl Queries {
                    AND NOT EXISTS (SELECT FROM pg_constraint WHERE contype = 'f' AND (conrelid IN {tree} OR confrelid IN {tree}))
                  FROM pg_class c WHERE c.oid IN {tree}"
             ),
-            // Without the privilege TRIGGER on the whole database, the catalog may hide triggers and referencing tables.
+            // On MySQL, allow reordering only with the TRIGGER privilege on the whole database; without it the catalog may hide triggers
+            // and referencing tables.
             Dialect::MySql => format!(
                 "SELECT table_type = 'BASE TABLE'
                    AND EXISTS (SELECT 1 FROM (SELECT grantee, privilege_type FROM information_schema.user_privileges UNION ALL
@@ -187,7 +191,7 @@ impl Queries {
                      WHERE constraint_schema = {schema} AND table_name = {name} OR unique_constraint_schema = {schema} AND referenced_table_name = {name})
                  FROM information_schema.tables WHERE table_schema = {schema} AND table_name = {name}"
             ),
-            // SQLite statements need no round trip, so reordering writes would save little.
+            // Never reorder writes on SQLite: its statements need no network round trip, so that would save little.
             Dialect::Sqlite => "SELECT 0".to_owned(),
         }
     }

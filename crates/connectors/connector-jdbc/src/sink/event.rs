@@ -1,4 +1,4 @@
-//! What a record asks for: plain records, tombstones and Debezium's envelopes.
+//! Determines the database operation for a sink record: a plain record, a tombstone or a Debezium change event.
 
 use headwater_connect_data::{ConnectError, Record, Result, Struct, Value};
 use headwater_database::TableName;
@@ -53,7 +53,7 @@ impl<'a> Event<'a> {
     }
 }
 
-/// How a table's name refers to a field of the envelope's `source`.
+/// The prefix of a variable in the table name format that refers to a field of the Debezium event's `source` block.
 pub(super) const SOURCE_FIELD: &str = "${source.";
 
 pub(super) fn table_name(record: &Record, settings: &Settings) -> Result<TableName> {

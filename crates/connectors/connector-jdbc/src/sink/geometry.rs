@@ -75,7 +75,7 @@ impl<'a> Wkb<'a> {
         Some(Self { shape: shape & !HAS_SRID, ..wkb })
     }
 
-    /// The next number's bytes, the highest first.
+    /// Consumes the next `N`-byte number of the WKB value, and returns its bytes in big-endian order.
     fn take<const N: usize>(&mut self) -> Option<[u8; N]> {
         let mut bytes: [u8; N] = self.body.split_off(..N)?.try_into().ok()?;
         if self.is_little_endian {

@@ -1,4 +1,4 @@
-//! From the fields of a record to the columns of a table.
+//! Maps the fields of a record to the columns of a table.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ enum Origin {
     RowField(usize),
 }
 
-/// A column that records of one schema need.
+/// A record field that needs a column in the target table.
 pub(super) struct Field {
     pub name: String,
     pub schema: Schema,
@@ -33,7 +33,7 @@ pub(super) struct Field {
     origin: Origin,
 }
 
-/// The fields of a record, the primary key first. A delete has no row.
+/// The record's fields that map to table columns, primary key fields first. `row` is `None` for a delete.
 pub(super) fn fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Result<Vec<Field>> {
     let mut fields = key_fields(record, row, settings)?;
     let key_count = fields.len();
@@ -117,7 +117,7 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
     }
 }
 
-/// The columns that a statement names.
+/// The target table and columns of a generated SQL statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Layout {
     pub table: TableName,
@@ -127,8 +127,8 @@ pub(super) struct Layout {
     /// The number of trailing columns that can be inserted but not updated.
     pub insert_only_count: usize,
     pub triggers: Triggers,
-    /// Each row is updated, and inserted if it is missing. The database's own upsert would refuse an existing row if a NOT NULL column
-    /// is left out, and MySQL's would overwrite another row that matches in any unique index.
+    /// Whether to UPDATE each row, and INSERT it if it is missing, instead of using a native upsert. That would reject an existing row if
+    /// a NOT NULL column is omitted, and in MySQL overwrite another row that matches in any unique index.
     pub avoids_upsert: bool,
 }
 
@@ -149,7 +149,8 @@ impl Layout {
         items[..items.len() - self.insert_only_count].split_at(self.key_count)
     }
 
-    /// Whether the key is one of these indexes, and the others have no column that is written. An empty name is an expression.
+    /// Whether an upsert can conflict only on the key: the key is one of `unique_indexes`, and no other has a written column. An empty
+    /// column name denotes an expression.
     fn conflicts_only_by_key(&self, unique_indexes: &[Vec<String>]) -> bool {
         let key = &self.columns[..self.key_count];
         let is_key =
@@ -167,7 +168,7 @@ pub(super) enum Operation {
     Truncate,
 }
 
-/// One record, ready to be written.
+/// A sink record mapped to a table row change: the operation and the column values to write.
 #[derive(Debug)]
 pub(super) struct Change {
     /// The record's index in its `put`.
@@ -205,7 +206,8 @@ impl Binding {
         self.definition.is_insert_only && !self.field.is_key
     }
 
-    /// See [`Change::has_exact_key`].
+    /// Whether this key value is in canonical form, so that two different such values always identify different rows. See
+    /// [`Change::has_exact_key`].
     fn is_exact(&self, cell: &Cell) -> bool {
         match (cell, self.column.column_type) {
             (Cell::Integer(_), ColumnType::Integer(_)) => true,
@@ -274,7 +276,7 @@ impl Mapping {
         })
     }
 
-    /// Names the columns that will not have the source's values.
+    /// Warns about destination columns that will not store the source's values exactly, for example because they are less precise.
     pub(super) fn warn(&self, settings: &Settings, context: &Context) {
         let warn = |message: &str, applies: fn(&Binding) -> bool| {
             let columns = self.columns.iter().filter(|it| applies(it));
@@ -302,7 +304,7 @@ impl Mapping {
             && self.key_schema.as_ref() == key_schema(record, settings)
     }
 
-    /// The change for a record that [fits](Self::fits).
+    /// Converts a sink record to a table row change. The record must [fit](Self::fits) this mapping.
     pub(super) fn change(
         &self,
         index: usize,
@@ -375,7 +377,7 @@ fn key_schema<'a>(record: &'a Record, settings: &Settings) -> Option<&'a Schema>
     own.or(record.key.schema.as_ref()).filter(|_| settings.key_mode == KeyMode::RecordKey)
 }
 
-/// Null for a field of a key that is null.
+/// The record's topic, partition or offset, as `origin` selects. Null for other origins, such as a field of a null key.
 fn kafka_coordinate(origin: Origin, source: &SinkRecord) -> Value {
     match origin {
         Origin::Topic => Value::String(Arc::clone(&source.partition.topic)),

@@ -26,10 +26,11 @@ use crate::connection::URL;
 use settings::{Flavor, Settings};
 use task::Task;
 
-/// How long a validation looks for cascades, so that many topics do not make it time out.
+/// The time limit for checking tables for cascading foreign keys during validation, so that a connector with many topics does not time
+/// out.
 const CASCADE_CHECK_TIME: Duration = Duration::from_secs(3);
 
-/// Confluent's `JdbcSinkConnector`.
+/// A sink connector that writes records to database tables, compatible with Confluent's `JdbcSinkConnector`.
 pub struct JdbcSink;
 
 /// Debezium's `JdbcSinkConnector`: the same sink with other names for its settings.
@@ -105,7 +106,7 @@ sink_connector!(
     "io.debezium.connector.jdbc.JdbcSinkConnectorTask"
 );
 
-/// Returns the first error or warning.
+/// Validates the settings and the database connection, and checks for cascading deletes. Returns the first error or warning.
 async fn check(flavor: Flavor, properties: &Properties, context: &Context) -> Result<(), Problem> {
     let settings = Settings::parse(flavor, properties, context)?;
     // A missing SQLite file is not an error, because the task will create it.
@@ -117,7 +118,7 @@ async fn check(flavor: Flavor, properties: &Properties, context: &Context) -> Re
     let Some(topics) = properties.get("topics").filter(|_| settings.deletes) else { return Ok(()) };
     let started = Instant::now();
     for topic in topics.split(',') {
-        // A transform may route the records to another table, so errors are left to the task.
+        // Ignore table lookup errors during validation, because a transform may route the records to another table.
         let record = Record::new(topic.trim(), SchemaAndValue::NULL, SchemaAndValue::NULL);
         if started.elapsed() < CASCADE_CHECK_TIME
             && let Ok(table) = event::table_name(&record, &settings)

@@ -1,7 +1,7 @@
-//! Orders and groups changes for statements with many rows. The result is that of applying them one by one.
+//! Orders row changes and groups them into multi-row SQL statements, with the same result as applying them one by one.
 //!
-//! By default the changes keep their order, and only neighbours share a statement. Where the rows of a table are independent, it
-//! gets its deletes and then its last writes, in the order of their keys.
+//! By default, row changes keep their order, and only consecutive ones share a SQL statement. For a table whose rows are independent, the
+//! deletes run first and then the last write of each key, in key order.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -14,8 +14,8 @@ use super::mapping::{Change, Operation};
 /// Changes with the same operation and layout; never empty. No key is written twice, which PostgreSQL would refuse.
 pub(super) type Group<'a> = Vec<&'a Change>;
 
-/// Groups changes into statements. `independent` has the tables in which a change affects only the row with its key. Changes are never
-/// reordered across one that cannot be reordered.
+/// Groups row changes into SQL statements. Only changes to `independent` tables, where a change affects only the row with its key, may be
+/// reordered. A change that must keep its position is a barrier that no other change moves across.
 pub(super) fn plan<'a>(changes: &'a [Change], independent: &HashSet<&TableName>) -> Vec<Group<'a>> {
     let is_free = |change: &Change| may_move(change) && independent.contains(&change.layout.table);
     let mut groups = Vec::new();
@@ -43,7 +43,8 @@ fn key_columns(change: &Change) -> &[String] {
 }
 
 fn group_neighbours<'a>(changes: &'a [Change], groups: &mut Vec<Group<'a>>) {
-    // A statement writes rows in the given order, but deletes them in any order.
+    // With per-row triggers, only writes can share a statement: a statement writes rows in the given order, but deletes them in any
+    // order.
     let shares_statement = |change: &Change| match change.layout.triggers {
         Triggers::None => true,
         Triggers::Immediate => change.operation == Operation::Write,
@@ -100,7 +101,7 @@ fn by_table(changes: &[Change]) -> Vec<Vec<&Change>> {
 }
 
 fn reduce<'a>(changes: &mut [&'a Change], groups: &mut Vec<Group<'a>>) {
-    // Round 0 has the deletes, and round N the Nth write that remains of each key.
+    // Group the changes into rounds that run in order: round 0 has the deletes, and round N has the Nth remaining write of each key.
     let mut rounds: Vec<Vec<Group<'a>>> = Vec::new();
     let mut add = |round: usize, change: &'a Change| {
         rounds.resize_with(rounds.len().max(round + 1), Vec::new);
@@ -109,12 +110,13 @@ fn reduce<'a>(changes: &mut [&'a Change], groups: &mut Vec<Group<'a>>) {
             None => rounds[round].push(vec![change]),
         }
     };
-    // The sort is stable, so each key's changes keep their order.
+    // Group the changes by key with a stable sort, so that each key's changes keep their order.
     changes.sort_by(|left, right| compare_keys(left, right));
     for history in changes.chunk_by(|left, right| compare_keys(left, right).is_eq()) {
         let last_delete = history.iter().rposition(|change| change.operation == Operation::Delete);
         last_delete.into_iter().for_each(|at| add(0, history[at]));
-        // A write replaces the one before it only if it has the same columns.
+        // Of a key's consecutive writes, keep only the last if they have the same columns. Writes with different columns must each be
+        // executed.
         let writes =
             history[last_delete.map_or(0, |at| at + 1)..].chunk_by(|left, right| is_alike(left, right));
         writes.enumerate().for_each(|(round, same)| add(round + 1, same[same.len() - 1]));
@@ -158,7 +160,8 @@ mod tests {
     use super::super::mapping::Layout;
     use super::*;
 
-    /// For each table and key, the index of the change that last wrote each column.
+    /// A test model of the database: applies the changes in order, and returns for each table, key and column the index of the change
+    /// that last wrote it.
     fn apply<'a>(
         changes: impl Iterator<Item = &'a Change>,
     ) -> BTreeMap<(&'a str, Option<i64>), BTreeMap<&'a str, usize>> {

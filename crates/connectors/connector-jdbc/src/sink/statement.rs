@@ -6,7 +6,7 @@ use super::mapping::Layout;
 
 pub(super) fn insert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
     let columns = quoted(&layout.columns, dialect).join(", ");
-    // Records carry their ids, also for identity columns.
+    // Use OVERRIDING SYSTEM VALUE on PostgreSQL, because the records supply the values of identity columns too.
     let overriding = if dialect == Dialect::Postgres { " OVERRIDING SYSTEM VALUE" } else { "" };
     let mut sql =
         format!("INSERT INTO {} ({columns}){overriding} VALUES ", dialect.quote_table(&layout.table));

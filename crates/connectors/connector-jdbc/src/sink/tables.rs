@@ -23,7 +23,7 @@ impl Tables {
         Self { found: HashMap::new(), context }
     }
 
-    /// The table, if it exists. Without the setting that creates tables, it must.
+    /// Looks up a table. A missing table gives `None` if automatic table creation is enabled, and otherwise an error.
     pub(super) async fn find(
         &mut self,
         connection: &mut Connection,
@@ -102,7 +102,8 @@ impl Tables {
         Ok(table)
     }
 
-    /// `sql` gives the statement with or without DEFAULT clauses. MySQL before 8.0.13 allows none for text and JSON.
+    /// Runs DDL with DEFAULT clauses, and retries without them if it fails: MySQL before 8.0.13 allows no defaults for text and JSON
+    /// columns. `sql` builds either form.
     async fn alter_with_defaults(
         &mut self,
         connection: &mut Connection,
@@ -122,7 +123,7 @@ impl Tables {
         }
     }
 
-    /// Runs DDL. Its failure does not count if another task has made the same change.
+    /// Runs a DDL statement. A failure is ignored if another task has already made the same change.
     async fn alter(
         &mut self,
         connection: &mut Connection,
@@ -148,8 +149,8 @@ impl Tables {
     }
 }
 
-/// Whether the table has a column that no record field writes. Together with a new field, this is the only sign of a renamed column in
-/// change events.
+/// Whether the table has a column that no record field writes. If the record also has a new field, a source column may have been renamed;
+/// change events give no other indication of that.
 fn has_unwritten_column(table: &Table, fields: &[Field]) -> bool {
     let is_written = |name: &str| {
         fields.iter().filter_map(|field| table.column(&field.name)).any(|column| column.name == name)
@@ -162,7 +163,7 @@ fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
     let dialect = settings.dialect();
     let column_type = sql_type(&field.schema, field.is_key, dialect);
     let default = match default_literal(&field.schema, settings).filter(|_| has_default && !field.is_key) {
-        // MySQL accepts only expressions as defaults of text, blob and JSON columns.
+        // Parenthesize the default, because MySQL accepts only expressions as defaults of text, blob and JSON columns.
         Some(literal) if ["LONGTEXT", "LONGBLOB", "JSON"].contains(&&*column_type) => {
             format!(" DEFAULT ({literal})")
         }
@@ -172,7 +173,8 @@ fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
     format!("{} {column_type}{default}", dialect.quote(&field.name))
 }
 
-/// Whether a default may represent a computed one: Debezium reports the type's zero value both for `nextval()` and for `DEFAULT 0`.
+/// Whether a column default is zero or empty, and so may be a substitute for an expression: Debezium reports the same value for
+/// `nextval()` and for `DEFAULT 0`.
 fn may_be_computed(default: &Value) -> bool {
     match default {
         Value::Float32(number) => *number == 0.0,
@@ -207,9 +209,10 @@ fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     };
     let encoder = Encoder { dialect, time_zone: &settings.time_zone, type_name: "" };
     Some(match (encoder.cell(value, schema, meaning, column_type).ok()?, dialect) {
-        // PostgreSQL converts text to a boolean, but not an integer.
+        // Quote an integer default, because for a boolean column PostgreSQL implicitly converts text but not an integer.
         (Cell::Integer(number), Dialect::Postgres) => format!("'{number}'"),
-        // MySQL stores an expression as text and parses it again, which can change its escapes and character set.
+        // Write such text as a binary literal: MySQL stores a default expression as text and parses it again, which can change its
+        // escapes and character set.
         (Cell::Text(text), Dialect::MySql) if !text.is_ascii() || text.contains(['\'', '\\']) => {
             format!("CONVERT({} USING utf8mb4)", dialect.literal(&Cell::Bytes(text.into_bytes())))
         }

@@ -18,22 +18,22 @@ use super::settings::{InsertMode, Settings};
 use super::tables::Tables;
 use super::writer;
 
-/// The most pairs of a topic and a table whose mappings are kept.
+/// The maximum number of topic-table pairs whose field-to-column mappings are cached.
 const MAX_TARGETS: usize = 4096;
 
-/// The most schemas of one such pair whose mappings are kept.
+/// The maximum number of record schemas whose field-to-column mappings are cached for one topic-table pair.
 const MAX_SCHEMAS: usize = 16;
 
-/// A batch with no more statements than this is written in its order, without a query for the independence of its tables.
+/// A batch with at most this many statements is written in record order, without querying the catalog for whether it may be reordered.
 const FEW_STATEMENTS: usize = 8;
 
-/// A topic, and the target table if the topic name alone does not determine it.
+/// The cache key of a target table: the topic, plus the table name if the topic alone does not determine it.
 type Route = (Arc<str>, Option<TableName>);
 
 struct Target {
     table: TableName,
     definition: Definition,
-    /// The last batch for which the definition was read.
+    /// The number of the last batch for which the table's definition was read.
     batch: u64,
     /// The mappings from record fields to columns, newest first.
     mappings: Vec<Mapping>,
@@ -48,7 +48,7 @@ pub(super) struct Task {
     partition_counts: HashMap<String, i32>,
     /// Counts the calls of `put`.
     batch: u64,
-    /// How long the last queries for independence took. On MariaDB they open every table of the server.
+    /// The duration of the last catalog queries for whether writes may be reordered. On MariaDB they open every table of the server.
     catalog_time: Duration,
     /// The average time of a statement in the last batch.
     statement_time: Duration,
@@ -73,7 +73,7 @@ impl Task {
         })
     }
 
-    /// The record's change, after any DDL that it needs.
+    /// Converts a sink record to a row change, first creating or altering the table if necessary.
     async fn change(
         &mut self,
         index: usize,
@@ -115,7 +115,7 @@ impl Task {
         {
             return mapping.change(index, source, row, settings).map(Some);
         }
-        // There is nothing to remove from a table that is yet to be created.
+        // Skip a delete or truncate if the table has not been created yet.
         if row.is_none() && tables.find(connection, &target.table, settings).await?.is_none() {
             return Ok(None);
         }
@@ -143,7 +143,8 @@ impl Task {
             _ => plan(changes, &independent).len(),
         };
         if statements <= FEW_STATEMENTS || self.statement_time * (statements as u32) < self.catalog_time {
-            // The measured catalog query time decays, so that one slow query has no permanent effect.
+            // Reduce the estimated cost of a catalog query each time the query is skipped, so that one slow measurement does not disable
+            // it permanently.
             self.catalog_time -= self.catalog_time / 64;
             return Ok(independent);
         }
@@ -192,7 +193,8 @@ impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
         if self.targets.len() > MAX_TARGETS {
             self.targets.clear();
-            // Reconnect to drop the prepared statements too, because later DDL on the evicted tables would not be detected.
+            // After clearing the table cache, reconnect to drop the prepared statements too, because later DDL on those tables would no
+            // longer be detected.
             self.connection = Connection::open(&self.settings.database).await?;
         }
         self.batch += 1;
@@ -215,11 +217,12 @@ impl SinkTask for Task {
             writer::write(&mut self.connection, &changes, &independent, self.settings.insert_mode, bad).await;
         match outcome {
             Ok(groups) => {
-                // BEGIN and COMMIT are statements too.
+                // Count BEGIN and COMMIT in the average statement time.
                 self.statement_time = started.elapsed() / (groups as u32 + 2);
                 Ok(Durable::All)
             }
-            // A table may have changed since it was looked up. A new task looks again, and fails if that does not help.
+            // Make the error retriable, because the cached table definition may be stale. The restarted task reads it again, and fails if
+            // the error persists.
             Err(error) if error.kind() == ErrorKind::Fatal && has_old_mappings => {
                 Err(ConnectError::retriable(error.message()))
             }

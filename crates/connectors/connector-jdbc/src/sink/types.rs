@@ -5,7 +5,7 @@ use headwater_database::{ColumnType, Dialect};
 
 use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
-/// The meaning of a field's values, where their variant does not show it.
+/// A field's logical type, such as decimal or date, which the underlying Connect value type alone does not show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LogicalType {
     Plain,
@@ -67,14 +67,14 @@ impl LogicalType {
 
 /// The type of a new column.
 pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> String {
-    // MySQL cannot index unbounded text, and by default would take keys that differ in case for equal.
+    // Use a bounded, case-sensitive type for text keys: MySQL cannot index unbounded text, and by default ignores case in comparisons.
     let text = ["TEXT", if is_key { "VARCHAR(255) COLLATE utf8mb4_bin" } else { "LONGTEXT" }, "TEXT"];
     let binary = if is_key { "VARBINARY(255)" } else { "LONGBLOB" };
     let types = match (LogicalType::of(schema), schema.schema_type()) {
         (LogicalType::Decimal { scale }, _) if dialect == Dialect::MySql => {
             return format!("DECIMAL(65,{})", scale.clamp(0, 30));
         }
-        // SQLite would store a DECIMAL as a floating-point number.
+        // Use TEXT for decimals on SQLite, which would store a DECIMAL as a floating-point number.
         (LogicalType::Decimal { .. } | LogicalType::VariableDecimal, _) => {
             ["DECIMAL", "DECIMAL(65,30)", "TEXT"]
         }

@@ -1,4 +1,4 @@
-//! Values of records as parameters of statements.
+//! Converts record field values to SQL statement parameters.
 
 use base64::Engine as _;
 use headwater_change_events::values::to_hex;
@@ -14,7 +14,7 @@ use crate::time::{self, DAY, MILLISECOND, Nanos};
 /// The largest scale of PostgreSQL. It also bounds the text of a decimal.
 const MAX_SCALE: u64 = 16_383;
 
-/// Debezium sends PostgreSQL's infinite timestamps as counts beyond this.
+/// Debezium encodes PostgreSQL's `infinity` and `-infinity` timestamps as numbers of at least this magnitude.
 const INFINITY: u64 = 9_223_372_036_825_200_000;
 
 /// The days from 1970 to PostgreSQL's last date. Debezium sends infinite dates as counts beyond this.
@@ -56,7 +56,8 @@ impl Encoder<'_> {
             }
             _ => self.logical(value, meaning, column)?,
         };
-        // MySQL compares text with a number as numbers, so a key of the wrong type could match another row.
+        // Match the value's type to the column's: MySQL compares text with a number numerically, so a key of the wrong type could match
+        // another row.
         match (cell, column) {
             (Cell::Integer(number), ColumnType::Text) => Ok(Cell::Text(number.to_string())),
             (Cell::Text(text), ColumnType::Integer(_)) if self.dialect == Dialect::MySql => {
@@ -79,7 +80,7 @@ impl Encoder<'_> {
             Value::Boolean(flag) if column == ColumnType::Text => Cell::Text(flag.to_string()),
             Value::Boolean(flag) => Cell::Integer((*flag).into()),
             Value::Float32(number) if column == ColumnType::Float(32) => self.float((*number).into())?,
-            // Widening would turn 0.1 into 0.10000000149.
+            // Convert the `f32` through its decimal text, because widening it directly would turn 0.1 into 0.10000000149.
             Value::Float32(number) => self.float(number.to_string().parse().unwrap_or(f64::NAN))?,
             Value::Float64(number) => self.float(*number)?,
             Value::Bytes(bytes) => Cell::Bytes(bytes.clone()),
@@ -197,7 +198,7 @@ impl Encoder<'_> {
         Ok(format!("{{{}}}", items.iter().map(item).collect::<Result<Vec<_>, _>>()?.join(",")))
     }
 
-    /// Decimals, dates and times within a document are text, and bytes are Base64.
+    /// Converts a Connect value to JSON. Decimals, dates and times become strings, and bytes become Base64.
     fn json(self, value: &Value, schema: Option<&Schema>) -> Result<Json, Refusal> {
         let inner = schema.and_then(Schema::value_schema);
         let meaning = schema.map_or(LogicalType::Plain, LogicalType::of);
@@ -244,7 +245,8 @@ fn decimal_text(number: &BigDecimal) -> Result<String, Refusal> {
     Ok(number.to_plain_string())
 }
 
-/// Debezium drops leading zero bytes, and gives a varying type the largest length.
+/// Formats a Debezium bit string as binary digits, zero-padded to `length` because Debezium drops leading zero bytes. A variable-length
+/// type, which Debezium gives the maximum length, is not padded.
 fn bit_string(bytes: &[u8], length: usize) -> String {
     let bits: String = bytes.iter().rev().map(|byte| format!("{byte:08b}")).collect();
     let length = if length > usize::from(u16::MAX) { 0 } else { length };
@@ -255,7 +257,7 @@ fn infinity(sign: i64) -> String {
     if sign > 0 { "infinity" } else { "-infinity" }.to_owned()
 }
 
-/// An element of an array or an `hstore`.
+/// Quotes and escapes an element of a PostgreSQL array or `hstore` literal.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }

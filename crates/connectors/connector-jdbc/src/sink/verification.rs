@@ -1,4 +1,4 @@
-//! Gives records and stored rows one form, so that the worker can compare them.
+//! Normalizes Kafka records and target table rows to the same representation, so that the worker can compare them for verification.
 //!
 //! The database decides how a value is stored and which keys are equal. So records pass through a temporary table with the target's
 //! column types, and are read back in the same way as the target.
@@ -20,7 +20,7 @@ use super::settings::{Flavor, KeyMode, Settings};
 use super::statement;
 use super::writer::statement_rows;
 
-/// The temporary tables' column for a record's index, and the start of their names.
+/// The name prefix of the temporary staging tables, and the name of their column that holds a record's index.
 const STAGING: &str = "headwater_verification";
 const MAX_STAGING_TABLES: usize = 64;
 const MAX_MAPPINGS: usize = 16;
@@ -30,7 +30,7 @@ struct Target {
     table: Table,
     definition: Definition,
     mappings: Vec<Mapping>,
-    /// The key columns of the table's first record.
+    /// The names of the table's key columns, taken from the first Kafka record that maps to the table.
     key: Vec<String>,
     /// The non-key columns that occur in any record of the table.
     columns: BTreeSet<String>,
@@ -41,7 +41,7 @@ pub(super) struct Targets {
     connection: Connection,
     context: Context,
     targets: HashMap<TableName, Target>,
-    /// The layout for which each temporary table was made.
+    /// The target table and columns for which each temporary staging table was created.
     staged: Vec<Arc<Layout>>,
 }
 
@@ -187,12 +187,12 @@ impl Targets {
         Ok(Some(change))
     }
 
-    /// An empty temporary table with the layout's columns, and then the record's index.
+    /// Prepares an empty temporary table with the target table's columns and a last column for the record's index.
     async fn staging_table(&mut self, layout: &Arc<Layout>) -> Result<Layout> {
         let dialect = self.connection.dialect();
         let known = self.staged.iter().position(|staged| staged == layout);
         if known.is_none() && self.staged.len() == MAX_STAGING_TABLES {
-            // Temporary tables end with their session.
+            // Reconnect to drop all staging tables, which are temporary and end with their session.
             self.connection = Connection::open(&self.settings.database).await?;
             self.staged.clear();
         }
@@ -218,7 +218,7 @@ impl Targets {
         Ok(Layout::new(table, [&layout.columns[..], &[STAGING.to_owned()]].concat(), 0))
     }
 
-    /// Leaves out the rows that the database rejects.
+    /// Inserts the changes into a staging table, skipping the rows that the database rejects.
     async fn insert(&mut self, staging: &Layout, changes: &[&Change]) -> Result<()> {
         let mut pending = vec![changes];
         while let Some(part) = pending.pop() {
@@ -235,7 +235,8 @@ impl Targets {
         Ok(())
     }
 
-    /// The staged rows with their records' indexes. A key has the target's spelling, which may differ under its collation.
+    /// Reads the staging table's rows, each with the index of its record. Key values come from the matching target row, where the
+    /// collation may allow a different spelling.
     async fn read_back(&mut self, staging: &Layout, layout: &Layout) -> Result<Vec<(usize, TableRow)>> {
         let dialect = self.connection.dialect();
         let key: Vec<_> = layout.columns[..layout.key_count].iter().map(|name| dialect.quote(name)).collect();

@@ -1,4 +1,4 @@
-//! Runs plans in transactions, and finds the rows that the database rejects.
+//! Writes the JDBC sink's changes in database transactions, and bisects a failed batch to find the rejected rows.
 
 use std::collections::HashSet;
 
@@ -19,10 +19,11 @@ const MAX_BYTES: usize = 2 << 20;
 
 /// Writes all changes in one transaction. If a row is rejected, it writes each half in the same way, down to single rows.
 ///
-/// The batch is bisected in its original record order. So a key's record before its rejected record is still written, as are two keys
-/// that only the database considers equal. Returns the number of groups written.
+/// The batch is bisected in its original record order. So if a record is rejected, an earlier record with the same key is still written,
+/// as are two records whose keys only the database considers equal. Returns the number of groups of changes written.
 ///
-/// An error acknowledges the halves that were committed before it, so that a restarted task does not insert their rows again.
+/// On an error, the parts of the batch that were already committed are reported as written, so that a restarted task does not insert
+/// their rows again.
 pub(super) async fn write(
     connection: &mut Connection,
     changes: &[Change],
@@ -32,7 +33,8 @@ pub(super) async fn write(
 ) -> Result<usize> {
     let mut groups = 0;
     let mut pending = vec![changes];
-    // The first failure may come from a prepared statement that is older than a column's type, so that row is tried again.
+    // Retry after the first failure even for a single row, because the cause may be a statement that was prepared before a column's type
+    // changed.
     let mut has_failed = false;
     while let Some(part) = pending.pop() {
         match transaction(connection, part, independent, mode).await {
@@ -119,7 +121,7 @@ async fn update_each(
     Ok(())
 }
 
-/// The rows of the next statement: a power of two, so that few statements have to be prepared.
+/// The number of rows for the next statement. It is a power of two, so that few distinct statements have to be prepared.
 pub(super) fn statement_rows(group: &[&Change]) -> usize {
     let mut bytes = 0;
     let fitting = group.iter().take(MAX_ROWS.min(Dialect::MAX_PARAMETERS / group[0].cells.len())).take_while(

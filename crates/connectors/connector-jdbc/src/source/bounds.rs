@@ -8,7 +8,7 @@ use jiff::tz::TimeZone;
 use super::settings::Settings;
 use crate::time::{self, MILLISECOND, Nanos, SECOND};
 
-/// The timestamp and the incrementing value of a row, as far as the mode has them.
+/// A row's values in the timestamp column and the incrementing column. Each is `None` if the connector's `mode` does not use that column.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Position {
     pub instant: Option<Nanos>,
@@ -48,7 +48,8 @@ pub(super) struct Order {
 }
 
 impl Order {
-    /// For a query, `table` has the columns of its result and `is_table` is false.
+    /// Resolves the timestamp and incrementing columns that order the polled rows. For a custom query, `table` has the result's columns
+    /// and `is_table` is false.
     pub(super) fn new(table: &Table, is_table: bool, settings: &Settings) -> Result<Self> {
         let (dialect, name) = (settings.database.dialect(), table.name.to_string());
         let mut order =
@@ -95,7 +96,7 @@ impl Order {
         Ok(order)
     }
 
-    /// The timestamp, then the incrementing column.
+    /// The SQL expressions that order the polled rows: the timestamp, then the incrementing column.
     pub(super) fn expressions(&self) -> Vec<&str> {
         self.timestamp.iter().chain(&self.incrementing).map(String::as_str).collect()
     }
@@ -153,7 +154,7 @@ fn find<'a>(
     kind: &str,
     has_kind: impl Fn(ColumnType) -> bool,
 ) -> Result<&'a Column> {
-    // For a query, Confluent's connector needs names such as `orders.id`.
+    // Also accept a qualified column name such as `orders.id`, which Confluent's connector needs for a custom query.
     match table.column(name).or_else(|| table.column(name.rsplit('.').next()?)) {
         Some(column) if has_kind(column.column_type) => Ok(column),
         Some(_) => Err(ConnectError::config(format!("the column {name:?} is not {kind}"))),
@@ -168,7 +169,7 @@ fn timestamp_expression(columns: &[&Column], dialect: Dialect) -> String {
     if dialect != Dialect::Sqlite {
         return first;
     }
-    // SQLite compares text, so all notations become one.
+    // Normalize timestamps to one text format, because SQLite compares them as text.
     let format = "'%Y-%m-%d %H:%M:%f'";
     format!(
         "iif(typeof({first}) = 'integer', strftime({format}, {first} / 1000.0, 'unixepoch'), strftime({format}, {first}))"

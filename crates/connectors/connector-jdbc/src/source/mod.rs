@@ -22,7 +22,7 @@ use settings::{Mode, Settings};
 use tables::Subject;
 use task::Task;
 
-/// Confluent's `JdbcSourceConnector`.
+/// A source connector that polls database tables, compatible with Confluent's `JdbcSourceConnector`.
 pub struct JdbcSource;
 
 #[async_trait]
@@ -92,7 +92,7 @@ impl SourceConnector for JdbcSource {
         Ok(Box::new(Task::spawn(connection, pollers, settings, context)))
     }
 
-    /// Only an incrementing column gives each row an offset of its own.
+    /// Exactly-once delivery requires a mode with an incrementing column, because only that gives each row a unique source offset.
     fn supports_exactly_once(&self, properties: &Properties) -> bool {
         properties.get("mode").is_some_and(|mode| Mode::parse(&mode.trim().to_lowercase()).has_incrementing())
     }

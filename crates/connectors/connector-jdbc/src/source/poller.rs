@@ -38,7 +38,8 @@ pub(super) struct Poller {
     /// The position up to which all rows have been returned.
     last: Position,
     waiting: Option<Range>,
-    /// Kept while the columns stay the same, because converters cache by a schema's identity.
+    /// The current columns and their record schema. The schema is reused until the columns change, because converters cache by schema
+    /// identity.
     shape: Option<(Vec<Column>, Schema)>,
 }
 
@@ -99,14 +100,14 @@ impl Poller {
                 return Ok(false);
             };
             let has_read = self.read(connection, &sql, &order, settings, batches).await?;
-            // `query.suffix` may contain a LIMIT, so more rows may remain.
+            // Poll again immediately if `query.suffix` is set, because it may contain a LIMIT that left rows unread.
             Ok(has_read && settings.mode != Mode::Bulk && !settings.query_suffix.is_empty())
         };
         let polled: Result<bool> = polled.await;
         polled.map_err(|error| error.context(format_args!("Cannot poll {}", self.subject)))
     }
 
-    /// The query for the next range, or `None` while transactions are still writing to it.
+    /// Builds the SQL query for the next range of rows; `None` while open transactions may still add rows to that range.
     async fn next_query(
         &mut self,
         connection: &mut Connection,
@@ -178,7 +179,8 @@ impl Poller {
             // Store the initial offset immediately, because after a restart the current time would be later and rows would be skipped.
             self.send(Vec::new(), batches).await?;
         }
-        // Whole seconds, because a column without fractions can still get more rows with the current second.
+        // Round the upper bound down to a whole second, because a column without fractional seconds can still get more rows with the
+        // current second.
         Ok(Position { instant: Some((now - settings.delay).div_euclid(SECOND) * SECOND), id: None })
     }
 

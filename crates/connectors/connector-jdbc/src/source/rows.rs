@@ -94,7 +94,7 @@ fn value(cell: Cell, column: &Column, schema: &Schema, settings: &Settings) -> O
             Value::Time((nanos / MILLISECOND) as i32)
         }
         (ColumnType::Decimal(Some((_, scale))), SchemaType::Bytes) => {
-            // SQLite enforces no scale, and a value must not be rounded.
+            // Reject a decimal that does not fit the declared scale instead of rounding it; SQLite does not enforce the scale.
             let number: BigDecimal =
                 cell.to_text().filter(|text| !text.contains(['e', 'E']))?.parse().ok()?;
             Some(number.with_scale(scale.into())).filter(|scaled| *scaled == number)?.into()
@@ -115,7 +115,7 @@ fn date_or_timestamp(cell: &Cell, column: &Column, settings: &Settings) -> Optio
     let is_date = column.column_type == ColumnType::Date;
     let is_local = column.column_type == ColumnType::Timestamp;
     let nanos = match cell {
-        // SQLite's JDBC driver stores milliseconds since 1970.
+        // Read an integer timestamp as epoch milliseconds, which is how SQLite's JDBC driver stores it.
         Cell::Integer(ms) => Nanos::from(*ms) * MILLISECOND,
         Cell::Text(text) => match time::parse_timestamp(text) {
             Some(local) if is_local => time::to_instant(local, &settings.time_zone),

@@ -10,7 +10,7 @@ use regex::Regex;
 
 use super::settings::{Settings, TableType, TablesConfig};
 
-/// The setting of a task with its tables: quoted names, separated by commas, as Confluent's connector writes them.
+/// The task setting that lists the task's tables: comma-separated quoted names, as Confluent's connector writes them.
 const TABLES: &str = "tables";
 
 /// The table or custom query that the source polls.
@@ -57,7 +57,7 @@ pub(super) async fn discover(
     if config.types.contains(&TableType::Table) {
         names.extend(connection.table_names(false).await?);
     }
-    // VIEW includes materialized views.
+    // The table type VIEW also selects materialized views.
     if config.types.contains(&TableType::View) {
         names.extend(connection.table_names(true).await?);
     } else if config.types.contains(&TableType::MaterializedView) && dialect == Dialect::Postgres {

@@ -1,4 +1,4 @@
-//! A running source. A result can be larger than memory, so a background task keeps its cursor open between polls.
+//! The JDBC source task. A query result can be larger than memory, so a background task keeps the database cursor open between polls.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ impl Task {
         let (sender, batches) = mpsc::channel(1);
         let reader = tokio::spawn(async move {
             if let Err(error) = run(connection, pollers, &settings, &context, &sender).await {
-                // A failed send is ignored, because the task may have been dropped.
+                // Pass the error to the source task, ignoring a closed channel: the task may have been dropped.
                 let _ = sender.send(Err(error)).await;
             }
         });

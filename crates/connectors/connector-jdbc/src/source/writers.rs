@@ -1,4 +1,4 @@
-//! Open transactions whose rows a poll would skip.
+//! Detects open database transactions whose uncommitted rows a poll would otherwise miss.
 //!
 //! A transaction takes its ids and timestamps before it commits, so a later row can be visible first. The poller therefore fixes
 //! the end of its range, and reads the range only after the transactions that were writing at that time have ended.
@@ -11,13 +11,13 @@ use super::tables::Subject;
 
 #[derive(Default)]
 pub(super) struct Writers {
-    /// PostgreSQL's virtual transaction ids; `None` before the first look.
+    /// The virtual transaction ids of the PostgreSQL writers that the poll waits for; `None` before the first check.
     transactions: Option<BTreeSet<String>>,
 }
 
 impl Writers {
-    /// Whether the rows that `condition` selects are final. The first call must follow the choice of the range. `keys` lists
-    /// the expressions by which they are ordered.
+    /// Whether all transactions that could still write rows in the range that `condition` selects have ended. The first call must come
+    /// after that range was chosen. `keys` lists the SQL expressions by which the rows are ordered.
     pub(super) async fn have_ended(
         &mut self,
         connection: &mut Connection,
@@ -45,8 +45,8 @@ impl Writers {
     }
 }
 
-/// Whether the range has no uncommitted keys: every key that a READ UNCOMMITTED query finds must have been committed before that query.
-/// InnoDB allows such reads to any user, without locks.
+/// Whether the range of rows has no uncommitted inserts: every key that a READ UNCOMMITTED query finds must have been committed before
+/// that query. InnoDB lets any user run such a query, without locks.
 async fn are_committed(
     connection: &mut Connection,
     database: &Database,
@@ -62,12 +62,13 @@ async fn are_committed(
     if all == committed {
         return Ok(true);
     }
-    // Rows that only leave the range must not delay the poll, so the keys are compared one by one.
+    // Compare committed and uncommitted keys one by one, so that uncommitted changes that only remove rows from the range do not delay
+    // the poll.
     let mut second = Connection::open(database).await?;
     second.run(UNCOMMITTED).await?;
     let sql = format!("SELECT {keys} {rows} ORDER BY {keys}");
     let mut committed = connection.cursor(&sql).await?;
-    // Fetching the first row fixes the query's snapshot.
+    // Fetch the first committed row before starting the READ UNCOMMITTED query, because that fetch establishes this query's snapshot.
     let mut candidate = committed.next().await?;
     let mut all = second.cursor(&sql).await?;
     while let Some(key) = all.next().await? {

@@ -1,7 +1,7 @@
 use headwater_connector_api::{Connector, Context, FileAccess, Properties};
 use headwater_connector_jdbc::{DebeziumJdbcSink, JdbcSink, JdbcSource};
 
-/// From `name=value; name=value`.
+/// Parses connector properties from text of the form `name=value; name=value`.
 pub fn properties(settings: &str) -> Properties {
     let pairs = settings.split("; ").filter_map(|pair| pair.split_once('='));
     pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()

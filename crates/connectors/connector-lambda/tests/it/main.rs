@@ -14,13 +14,13 @@ use headwater_connector_api::{
 use headwater_connector_lambda::LambdaSink;
 use headwater_http_client::test_server::{Reply, Request, TestServer};
 
-/// Loading the system's CAs for each task would take most of the tests' time.
+/// A trust store with a single CA. Loading the system's CAs for each task would take most of the tests' time.
 const ONE_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/broker/testdata/tls/authority.pem");
 const POISON: i64 = -1;
 
 #[derive(Default)]
 struct Lambda {
-    /// Sent before the function runs.
+    /// The error responses that the mock returns to the next requests instead of running the function.
     refusals: VecDeque<Reply>,
     requests: Vec<Request>,
     faults: Faults,
@@ -70,7 +70,7 @@ impl Fixture {
         Self { server, context: Context::new("test", 0, FileAccess::Unrestricted) }
     }
 
-    /// Returns the bad records.
+    /// Puts the records into a new sink task, and returns the index and error of each rejected record.
     async fn put(&self, settings: &[(&str, &str)], records: Vec<Record>) -> Result<Vec<(usize, String)>> {
         let mut properties = self.properties();
         properties.extend(settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));

@@ -1,4 +1,5 @@
-//! Finds a source offset in the target where no offset sync covers it, by comparing the records between the two nearest syncs.
+//! Translates a source offset that no offset sync covers into a target offset, by comparing both clusters' records between the two
+//! nearest offset syncs.
 
 use std::collections::BTreeMap;
 
@@ -10,14 +11,14 @@ use crate::flow::Flow;
 use crate::offset_map::{Gap, Location};
 use crate::scanner::Scanner;
 
-/// A cache with more results is emptied.
+/// The maximum number of cached offset translations. A full cache is cleared.
 const MAX_CACHED: usize = 100_000;
 
-/// An offset of the target from which a consumer skips nothing.
+/// A source offset translated to the target cluster. A consumer that starts there skips no record.
 #[derive(Clone, Copy)]
 pub(crate) struct Translation {
     pub offset: i64,
-    /// Whether a consumer that starts at the translated offset also reads no record twice.
+    /// Whether the offset translation is exact: a consumer that resumes at `offset` in the target neither skips nor repeats a record.
     pub is_exact: bool,
 }
 
@@ -38,7 +39,8 @@ impl Locator {
         })
     }
 
-    /// `None` if the location is after `target_end`: its syncs are newer than that offset, or belong to a deleted topic.
+    /// Translates a source offset's location to a target offset. `None` if the location is after `target_end`, because its offset syncs
+    /// are newer than that offset or belong to a deleted topic.
     pub(crate) async fn translate(
         &mut self,
         flow: &Flow,
@@ -64,8 +66,8 @@ impl Locator {
         while translation.is_exact
             && let Some(record) = consumed.next().await?
         {
-            // Skip target records that the source has since deleted. Stop at the first equal timestamp, because skipping it could match
-            // a later, identical record.
+            // Skip the target's copies of records that the source has since deleted. Stop at the first copy with the source record's
+            // timestamp, because searching further could match a later, identical record.
             let mut copy = copies.next().await?;
             while copy.is_some_and(|copy| copy.timestamp != record.timestamp) {
                 copy = copies.next().await?;
@@ -80,7 +82,8 @@ impl Locator {
         Ok(Some(remember(&mut self.translations, key, translation)))
     }
 
-    /// Whether a target log that starts at `target_start` has the source's first mirrored record at or after a location.
+    /// Whether the target partition, whose log start offset is `target_start`, still contains the first mirrored record at or after
+    /// `location`.
     pub(crate) async fn is_present(
         &mut self,
         flow: &Flow,

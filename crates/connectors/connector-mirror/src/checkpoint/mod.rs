@@ -1,4 +1,5 @@
-//! `MirrorCheckpointConnector`. Its one task finds the groups itself, so a new group restarts nothing.
+//! `MirrorCheckpointConnector`. Its single task discovers consumer groups itself, so a new group needs no task reconfiguration or
+//! restart.
 
 pub(crate) mod locator;
 pub(crate) mod store;

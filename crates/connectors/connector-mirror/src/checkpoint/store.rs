@@ -13,7 +13,7 @@ use crate::flow::Flow;
 use crate::formats::{Checkpoint, OffsetSync};
 use crate::offset_map::{Location, OffsetMap};
 
-/// The state that a topic's records add up to. Malformed records are skipped.
+/// State that is built by applying a topic's records in order. Malformed records are skipped.
 pub(crate) struct Table<S> {
     cluster: Cluster,
     log: TopicLog,

@@ -17,7 +17,7 @@ use crate::formats::Checkpoint;
 use crate::settings::{CheckpointConfig, GroupFilter};
 use crate::source::topics::{self, Admins};
 
-/// A poll takes no further group after this many checkpoints.
+/// The number of checkpoint records after which a poll stops processing further consumer groups.
 const MAX_BATCH_RECORDS: usize = 2000;
 
 pub(super) struct CheckpointTask {
@@ -28,7 +28,7 @@ pub(super) struct CheckpointTask {
     /// Translates offsets by comparing records. Used only in a migration, because it needs permission to read both clusters.
     locator: Option<Locator>,
     groups: Vec<GroupListing>,
-    /// The last checkpoints.
+    /// The last checkpoint emitted for each consumer group and partition.
     emitted: CheckpointMap,
     /// The last offsets that this connector has committed in the target.
     committed: BTreeMap<(String, TopicPartition), i64>,
@@ -95,10 +95,11 @@ impl CheckpointTask {
             let key = (group.id.clone(), flow.remote_partition(&source));
             let Some(&Extent { start, end }) = self.round.extents.get(&key.1) else { continue };
             let upstream = committed.offset;
-            // An offset sync can exceed this round's target end offset, either because it is newer than the round or because it belongs
-            // to a deleted topic.
+            // Translate the committed offset, taking this round's target end offset into account. An offset sync can exceed that end
+            // offset if it is newer than the round or belongs to a deleted topic.
             let downstream = match &mut self.locator {
-                // The previous checkpoint is not used, because it may refer to the target topic of an earlier trial migration.
+                // For a group without members, translate the offset without using the previous checkpoint, which may refer to the target
+                // topic of an earlier trial migration.
                 Some(locator) if !has_members(group) => {
                     let translation =
                         locator.translate(flow, &source, self.syncs.locate(&source, upstream), end).await?;
@@ -109,7 +110,7 @@ impl CheckpointTask {
                     choose(upstream, self.syncs.translate(&source, upstream), previous, (start, end))
                 }
             };
-            // With the source's topic id, a consumer would take the copy for a recreated topic.
+            // Drop offset metadata that has the source's topic id, or a consumer would mistake the target topic for a recreated one.
             let has_topic_id = !LogPosition::from(&committed).topic_id.is_zero();
             let metadata = if has_topic_id { String::new() } else { committed.metadata };
             checkpoints.push(Checkpoint { group: key.0, target: key.1, upstream, downstream, metadata });
@@ -117,7 +118,8 @@ impl CheckpointTask {
         Ok(checkpoints)
     }
 
-    /// Moves a group forward in the target. It moves it back only from an offset that this connector has committed.
+    /// Commits a group's translated offsets in the target cluster. An offset is lowered only if this connector committed its current
+    /// value.
     async fn commit(&mut self, group: &str, checkpoints: &[Checkpoint]) -> Result<()> {
         let current =
             group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail).await?;
@@ -137,7 +139,7 @@ impl CheckpointTask {
         };
         let offsets = due.iter().map(|it| (it.target.clone(), offset(it))).collect();
         match self.admins.target.alter_group_offsets(group, offsets).await {
-            // The group has members in the target.
+            // Ignore the commit errors that mean that the group has active members in the target cluster.
             Err(error)
                 if error.is(ErrorCode::UnknownMemberId) || error.is(ErrorCode::RebalanceInProgress) => {}
             outcome => {
@@ -197,8 +199,9 @@ impl SourceTask for CheckpointTask {
 
 /// The target offset for a group at `upstream`: the latest one that is known to skip nothing.
 ///
-/// The previous checkpoint is also a candidate, because older offset syncs are sparser, unless the group was rewound or the target log
-/// truncated. The fallback is the log start offset: a consumer without a valid offset would reset, by default to the end.
+/// Uses the higher of the translated offset and the previous checkpoint, because translation gets coarser as offset syncs age. The
+/// checkpoint is ignored if the group was rewound or the target log truncated. The fallback is the log start offset, because a consumer
+/// without a valid offset would by default skip to the end.
 fn choose(
     upstream: i64,
     translated: Option<i64>,

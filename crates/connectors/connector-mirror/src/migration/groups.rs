@@ -1,4 +1,4 @@
-//! Decides for each group whether the target has the offsets at which it must continue.
+//! Checks for each consumer group whether its committed offsets in the target cluster would let it resume at the correct records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +24,8 @@ impl Monitor {
                 status.omitted_groups.insert(group.id);
                 continue;
             }
-            // A stopped group is not ready before its last transaction has ended.
+            // For a group without members, fail on pending transactional offsets: it is not ready to switch until its last transaction
+            // has ended.
             let pending = if has_members(&group) { PendingOffsets::Ignore } else { PendingOffsets::Fail };
             let mut offsets =
                 group_offsets(&self.flow, self.admins.of(Cluster::Source), &group.id, pending).await?;
@@ -52,7 +53,8 @@ impl Monitor {
         partitions: &BTreeMap<TopicPartition, MirroredPartition>,
         status: &mut Status,
     ) -> Result<GroupState> {
-        // The task commits before it writes a checkpoint, so the checkpoints are read first.
+        // Read the checkpoints before the group's target offsets, because the checkpoint task commits offsets before it writes the
+        // checkpoint.
         let checkpoints = Vec::from_iter(offsets.keys().map(|partition| {
             let key = (group.to_owned(), self.flow.remote_partition(partition));
             self.checkpoints.state().get(&key).map(|it| (it.upstream, it.downstream))
@@ -74,12 +76,13 @@ impl Monitor {
             let location = self.syncs.locate(partition, upstream);
             let translation = self.locator.translate(&self.flow, partition, location, target.end).await?;
             let expected = translation.map_or(target.start, |it| it.offset.max(target.start));
-            // Offsets with only markers between them are equivalent.
+            // Treat the committed and the expected offset as equivalent if only transaction markers lie between them.
             let between = committed.min(expected)..committed.max(expected);
             let is_equivalent = (target.start..=target.end).contains(&committed)
                 && self.locator.target.first(&remote, between).await?.is_none();
             if !is_equivalent {
-                // The task moves a group forward, and back from an offset that it has committed itself.
+                // Keep waiting if the checkpoint task can still correct the group's offset: it moves offsets forward, and backward only
+                // from one that it committed itself.
                 if committed < expected
                     || checkpoint.is_none_or(|(from, to)| from != upstream || to == committed)
                 {

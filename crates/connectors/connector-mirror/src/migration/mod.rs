@@ -74,7 +74,8 @@ impl Request {
         let source_id = flow.cluster_id(Cluster::Source, Some(CONNECT_TIMEOUT)).await?;
         flow.cluster_id(Cluster::Target, Some(CONNECT_TIMEOUT)).await?;
         if !self.settings.contains_key("source.cluster.alias") {
-            // Offsets are stored under the alias, so it must differ between sources and not depend on an address.
+            // Derive the source alias from the cluster id: source offsets are stored under the alias, so it must be unique per source and
+            // independent of broker addresses.
             let id = source_id.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "-");
             shared.insert("source.cluster.alias".to_owned(), format!("cluster-{id}"));
         }
@@ -97,7 +98,7 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// `connector` has the settings of either connector.
+    /// Parses the topic and group selection from the settings of the mirror's source or checkpoint connector.
     ///
     /// # Errors
     /// A setting is invalid.
@@ -143,7 +144,7 @@ pub enum GroupState {
     Waiting,
     /// The group's consumers can start in the target cluster.
     Ready,
-    /// The group has members in the target cluster, and none in the source.
+    /// The consumer group has moved: it has members in the target cluster and none in the source cluster.
     Switched,
 }
 
@@ -165,7 +166,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Whether the mirror has topics, has caught up, and every group's final offsets are in the target.
+    /// Whether clients can switch to the target cluster: at least one topic is mirrored, mirroring has caught up, and every group's final
+    /// offsets are in the target.
     #[must_use]
     pub fn can_switch(&self) -> bool {
         self.topics > 0
@@ -174,7 +176,7 @@ impl Progress {
     }
 }
 
-/// The progress of a mirror, with sentences about all that differs or is left out.
+/// The progress of a migration, with messages about failures, differences between the clusters, and groups that are not mirrored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Status {
@@ -186,16 +188,17 @@ pub struct Status {
     pub differences: BTreeSet<String>,
     /// Findings that do not prevent consumers from switching clusters.
     pub notes: BTreeSet<String>,
-    /// Share groups, and groups that the settings exclude.
+    /// The groups whose offsets are not migrated: share groups, and groups that the settings exclude.
     pub omitted_groups: BTreeSet<String>,
-    /// The groups that wait only because of `differences`.
+    /// The consumer groups whose switch to the target cluster is blocked only by the entries in `differences`.
     differing_groups: BTreeSet<String>,
     /// Every partition has caught up or failed.
     is_settled: bool,
 }
 
 impl Status {
-    /// Whether the target has the source's records, and every group continues at the right one.
+    /// Whether clients can switch to the target cluster: it has all of the source's records, and every consumer group would resume at the
+    /// correct record.
     #[must_use]
     pub fn can_switch(&self) -> bool {
         self.progress.can_switch() && self.differences.is_empty()
@@ -207,7 +210,8 @@ impl Status {
         self.is_settled && !(self.failures.is_empty() && self.differences.is_empty())
     }
 
-    /// Turns the differences into notes.
+    /// Accepts the differences between the source and target clusters: reports them only as notes, and marks the differing groups as
+    /// ready.
     pub fn accept_differences(&mut self) {
         self.notes.append(&mut self.differences);
         let groups = std::mem::take(&mut self.differing_groups);
@@ -215,7 +219,7 @@ impl Status {
     }
 }
 
-/// The result of [`verify`] or [`apply_settings`], in sentences.
+/// The result of [`verify`] or [`apply_settings`]: messages for the user about matches and differences between the two clusters.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Outcome {
@@ -226,7 +230,7 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Starts with a failure for each topic whose copy is missing or has another number of partitions.
+    /// Creates an outcome with a failure for each topic that is missing in the target cluster or has a different partition count there.
     fn for_topics(flow: &Flow, topics: &BTreeMap<String, Topic>, copies: &BTreeMap<String, Topic>) -> Self {
         let mut failures =
             Vec::from_iter(topics.values().filter_map(|topic| partition_mismatch(flow, topic, copies)));

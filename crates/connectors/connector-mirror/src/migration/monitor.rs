@@ -1,4 +1,4 @@
-//! Compares the two clusters twice a second.
+//! Monitors a migration by comparing the source and target clusters twice a second.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -32,10 +32,12 @@ pub struct Monitor {
     pub(super) syncs: Syncs,
     pub(super) checkpoints: Checkpoints,
     pub(super) locator: Locator,
-    /// The groups that had members in the target after their last members in the source.
+    /// The consumer groups that have switched clusters: they had members in the target cluster after they last had any in the source
+    /// cluster.
     pub(super) switched: BTreeSet<String>,
     started_ms: i64,
-    /// The source's offsets at the previous check. While producers write, a mirror never reaches the current end.
+    /// The source partitions' offsets at the previous check. Catching up is measured against these, because a mirror never reaches the
+    /// current end offsets while producers write.
     previous: BTreeMap<TopicPartition, Extent>,
     settings: Comparison,
     omissions: Vec<String>,
@@ -43,7 +45,7 @@ pub struct Monitor {
     was_ready: bool,
 }
 
-/// A partition in both clusters.
+/// A mirrored partition's offset ranges in the source and target clusters, and the copy position.
 #[derive(Clone, Copy)]
 pub(super) struct MirroredPartition {
     pub source: Extent,
@@ -78,7 +80,8 @@ impl Monitor {
         })
     }
 
-    /// As [`Monitor::watch_status`], without the explanations. A mirror with differences is not reported as caught up.
+    /// Reports the mirror's progress like [`Monitor::watch_status`], but without the explanatory messages. A mirror whose clusters differ
+    /// is not reported as caught up.
     ///
     /// # Errors
     /// As [`Monitor::watch_status`].
@@ -156,7 +159,8 @@ impl Monitor {
         stored: &SourceOffsets,
         status: &mut Status,
     ) -> Result<BTreeMap<TopicPartition, MirroredPartition>> {
-        // Stored offsets, syncs and the target's offsets are read in this order, so each covers the one before it.
+        // Read the offset syncs after the stored source offsets and before the target's offsets, so that each is at least as recent as
+        // the previous one.
         self.syncs.refresh().await?;
         let synced_ends = BTreeMap::from_iter(
             self.syncs.state().iter().map(|(partition, map)| (partition.clone(), map.downstream_end())),
@@ -172,7 +176,8 @@ impl Monitor {
             let remote = self.flow.remote_partition(partition);
             let target = targets.get(&remote).copied();
             let position = Position::read(stored.get(&source_partition(&self.flow, partition)));
-            // The task has not yet noticed a recreated or truncated topic, or the deletion of unread records.
+            // Ignore the stored position if the task has not yet noticed a recreated or truncated topic, or the deletion of unread
+            // records.
             let is_outdated = position.next_offset > 0
                 && (is_other_topic(position.topic_id, topics[&partition.topic].id)
                     || !(source.start..=source.end).contains(&position.next_offset)
@@ -195,7 +200,7 @@ impl Monitor {
             if !is_outdated {
                 describe_history(partition, &position, status);
                 let synced_end = synced_ends.get(partition).copied().unwrap_or(0);
-                // One marker follows the last mirrored record.
+                // Detect other producers' records in the target, allowing for one transaction marker after the last mirrored record.
                 if next_offset == source.end && target.is_some_and(|target| target.end > synced_end + 1) {
                     status
                         .notes
@@ -230,8 +235,8 @@ impl Monitor {
             return Ok(None);
         }
         if target.end < synced_end || self.syncs.state().get(partition).is_some_and(|map| map.was_truncated) {
-            // Report a loss only if the source still has a mirrored record. Otherwise nothing is copied again, and the offset syncs of
-            // a deleted target topic remain.
+            // Report the target's truncation only if the source still has an already mirrored record. Otherwise there is nothing to copy
+            // again, and the offset syncs may be left over from a deleted target topic.
             let first = self.locator.source.first(partition, source.start..next_offset).await?;
             return Ok(first.map(|_| {
                 format!("The copy of {partition} was truncated, and lacks mirrored records. {COPY_AGAIN}")
@@ -243,7 +248,7 @@ impl Monitor {
         {
             return Ok(None);
         }
-        // The clusters delete expired records at different times.
+        // Do not count records older than the retention time as lost, because the two clusters delete them at different times.
         if let Some(retention_ms) = retention.time_ms {
             let spec = OffsetSpec::Timestamp((now_ms() - retention_ms).max(0));
             let listed =
@@ -271,7 +276,7 @@ impl Monitor {
     }
 }
 
-/// Names the copies that have fewer replicas than their source topics.
+/// Builds messages that list the target topics whose replication factor is lower than that of their source topics.
 fn replication_notes(
     flow: &Flow,
     topics: &BTreeMap<String, Topic>,
@@ -293,9 +298,10 @@ fn replication_notes(
     notes.collect()
 }
 
-/// Reports the discontinuities that tasks have met.
+/// Adds to `status` the differences that mirror tasks recorded for a partition, such as source truncations and offsets deleted before
+/// they were mirrored.
 fn describe_history(partition: &TopicPartition, position: &Position, status: &mut Status) {
-    // Kafka Streams deletes the records of a repartition topic as soon as it has processed them.
+    // Do not report deleted records of repartition topics, which Kafka Streams deletes as soon as it has processed them.
     if position.deleted > 0 && !partition.topic.ends_with("-repartition") {
         status.differences.insert(format!(
             "The source deleted {} offsets of {partition} before they were mirrored.",

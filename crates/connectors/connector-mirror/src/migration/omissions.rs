@@ -1,4 +1,4 @@
-//! Names what the mirror does not copy.
+//! Builds notes for the user on what the migration does not copy, such as omitted topics.
 
 use headwater_client::Target;
 use headwater_client::messages::describe_groups_request::DescribeGroupsRequest;
@@ -38,13 +38,13 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
     Ok(notes)
 }
 
-/// The members of the embedded workers' group.
+/// The number of running mirror processes, counted as the members of the embedded Connect workers' group.
 async fn process_count(admins: &Admins, connector: &str) -> Result<usize> {
     let group = format!("headwater-connector-{connector}");
     let request = DescribeGroupsRequest { groups: vec![group.clone()], ..DescribeGroupsRequest::default() };
     let response =
         admins.target.run(async move |admin| admin.call(&Target::Group(group), &request).await).await;
     let groups = response.flatten().map_err(|error| Cluster::Target.error(error))?.groups;
-    // During a rebalance the group can still have a process that was killed.
+    // Count members only while the group is stable, because during a rebalance it can still include a killed process.
     Ok(groups.iter().filter(|it| it.group_state == "Stable").map(|it| it.members.len()).sum())
 }

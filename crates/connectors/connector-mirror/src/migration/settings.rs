@@ -13,7 +13,8 @@ use crate::source::topic_settings::{FROM_TOPIC, TOPICS_PER_REQUEST, describe};
 use crate::source::topics::{self, Admins, Topic};
 
 const MIN_ISR: &str = "min.insync.replicas";
-/// Parts of the names of settings that applications depend on, even if their values are the brokers' defaults.
+/// Substrings that identify the topic settings on which applications depend. These matter for a migration even if their values are broker
+/// defaults.
 const SIGNIFICANT: [&str; 6] = [
     "retention.",
     "cleanup.policy",
@@ -23,7 +24,7 @@ const SIGNIFICANT: [&str; 6] = [
     "message.timestamp.",
 ];
 
-/// How a source topic removes records.
+/// A source topic's cleanup settings: whether it is compacted, and its retention time.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Retention {
     pub is_compacted: bool,
@@ -35,7 +36,7 @@ pub(super) struct Retention {
 struct Difference {
     name: String,
     source: String,
-    /// `None` if the target does not have the setting.
+    /// The setting's value in the target cluster; `None` if that cluster does not have the setting.
     target: Option<String>,
 }
 
@@ -104,7 +105,8 @@ fn difference(source: &Entry, target: &[Entry]) -> Option<Difference> {
     })
 }
 
-/// Gives the copies the source's values of the settings that differ. `connector` has the settings of either connector.
+/// Updates the mirrored topics' settings that differ from the source topics. `connector` is the configuration of either the source or the
+/// checkpoint connector.
 ///
 /// # Errors
 /// A cluster cannot be read. A setting that the target refuses is a failure in the result.

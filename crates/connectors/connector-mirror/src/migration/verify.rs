@@ -82,7 +82,8 @@ async fn in_order(mut scan: Scan<'_>, skipped: u64) -> Result<Summary> {
     Ok(Summary { records, checksum: hasher.finish() })
 }
 
-/// The clusters compact at different times, so only the last record of each key is comparable.
+/// Counts and checksums the latest value of each key. Earlier records are not comparable, because the two clusters compact at different
+/// times.
 async fn latest_values(mut scan: Scan<'_>) -> Result<Summary> {
     let mut latest = HashMap::new();
     while let Some(record) = scan.next().await? {

@@ -8,7 +8,8 @@ use headwater_connector_api::Properties;
 #[cfg(feature = "aws")]
 pub(crate) use tokens::client;
 
-/// The library has its own mechanism, and a callback handler for OAUTHBEARER. MSK accepts both on the same port.
+/// Whether the client settings select MSK IAM authentication: by the mechanism `AWS_MSK_IAM`, or by AWS's OAUTHBEARER callback handler.
+/// MSK accepts both on the same port.
 pub(crate) fn uses_iam(settings: &Properties) -> bool {
     let is = |name: &str, value: &str| settings.get(name).is_some_and(|given| given.trim() == value);
     let handler = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler";

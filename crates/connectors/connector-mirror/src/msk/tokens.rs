@@ -9,7 +9,7 @@ use headwater_client::shared::BaseConfig;
 use headwater_connector_api::{ConnectError, Context, Properties, Result};
 use tokio::runtime::{Builder, Runtime};
 
-/// Requests for credentials need tokio, and clients have their own executor.
+/// The tokio runtime for AWS credential requests. It is needed because the Kafka clients run on a different executor.
 static RUNTIME: LazyLock<std::io::Result<Runtime>> = LazyLock::new(|| {
     Builder::new_multi_thread().worker_threads(1).thread_name("msk-iam").enable_all().build()
 });
@@ -20,7 +20,7 @@ pub(crate) fn client(mut settings: Properties, context: &Context) -> Result<Base
     if !text("security.protocol").eq_ignore_ascii_case("SASL_SSL") {
         return Err(ConnectError::config("IAM authentication needs security.protocol=SASL_SSL."));
     }
-    // Another handler could select another identity.
+    // Reject a custom callback handler instead of ignoring it, because it could select a different AWS identity.
     let handler = text("sasl.client.callback.handler.class");
     if !handler.is_empty() && !handler.starts_with("software.amazon.msk.auth.iam.") {
         return Err(ConnectError::config(format!("The Java class {handler} cannot be loaded.")));

@@ -1,7 +1,7 @@
-//! Makes a target topic accept the records that the source holds.
+//! Relaxes a target topic's limits, such as the maximum record size, so that it accepts the source topic's records.
 //!
-//! One refused record would abort the transaction of all topics. So each record is compared with its topic's settings first, and a
-//! setting is changed only when a record needs that.
+//! If the target cluster rejects one record, the transaction for all mirrored topics aborts. Each record is therefore checked against its
+//! target topic's size and timestamp limits first, and a setting is changed only if the record would be rejected.
 
 use std::time::Duration;
 
@@ -21,20 +21,21 @@ const MAX_BYTES: &str = "max.message.bytes";
 const TIMESTAMP_TYPE: &str = "message.timestamp.type";
 const MAX_BEFORE: &str = "message.timestamp.before.max.ms";
 const MAX_AFTER: &str = "message.timestamp.after.max.ms";
-/// The settings that a migration may raise above the source's values.
+/// The record size and timestamp limits that a migration may set higher on a target topic than on its source topic.
 pub(crate) const RAISED: [&str; 3] = [MAX_BYTES, MAX_BEFORE, MAX_AFTER];
 
-/// Upper bounds of the framing of a batch with one record, and of a header.
+/// Upper bounds, in bytes, on the encoding overhead of a single-record batch and of one record header.
 const BATCH_OVERHEAD: usize = 96;
 const HEADER_OVERHEAD: usize = 10;
-/// Allows for the broker's clock, and for the time until a record is written.
+/// The safety margin when a record's timestamp is checked against the target topic's limits. It covers broker clock skew and the delay
+/// until the record is written.
 const CLOCK_MARGIN_MS: i64 = 600_000;
 const PROPAGATION_INTERVAL: Duration = Duration::from_millis(200);
 const PROPAGATION_ATTEMPTS: usize = 150;
 
 /// Why a record cannot be written yet.
 pub(super) enum Obstacle {
-    /// The topic needs this value of a setting.
+    /// The name and value of a setting that the target topic needs in order to accept the record.
     Setting(&'static str, String),
     /// A problem that the task cannot fix, with a message that gives the cause and the remedy.
     Permanent(String),
@@ -47,7 +48,8 @@ pub(super) struct Limits {
     max_after_ms: i64,
     requires_key: bool,
     replaces_timestamps: bool,
-    /// Neither the producer nor the topic has a codec, so the copy of compressed records would exceed `retention.bytes`.
+    /// Whether compression must be enabled on the target topic when compressed source records arrive. Neither the producer nor the topic
+    /// compresses, so the copy could exceed `retention.bytes`.
     needs_codec: bool,
 }
 
@@ -136,7 +138,7 @@ pub(super) async fn change(admin: &SharedAdmin, topic: &str, name: &str, value: 
             sleep(PROPAGATION_INTERVAL).await;
         }
     }
-    // A broker publishes new metadata shortly before its logs apply it.
+    // Wait once more, because a broker reports a new topic setting shortly before its logs apply it.
     sleep(PROPAGATION_INTERVAL).await;
     Ok(())
 }

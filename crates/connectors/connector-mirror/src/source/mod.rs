@@ -1,4 +1,5 @@
-//! `MirrorSourceConnector`. The connector creates topics and partitions and deals the partitions out; tasks do the rest.
+//! The `MirrorSourceConnector`. The connector creates target topics and partitions and assigns the partitions to tasks, which copy the
+//! records.
 
 mod acls;
 pub(crate) mod limits;
@@ -22,7 +23,8 @@ use crate::flow::{Flow, client_settings};
 use crate::settings::{self, ASSIGNED_PARTITIONS, SourceConfig};
 use topics::Admins;
 
-/// Our addition to a task's settings. It restarts the task when a topic or its copy was deleted and created again.
+/// A Headwater-specific task setting with the topic ids. It changes, and so restarts the task, when a source or target topic is
+/// recreated.
 const TOPIC_IDS: &str = "task.topic.ids";
 const CLUSTERS: [Cluster; 2] = [Cluster::Source, Cluster::Target];
 

@@ -4,7 +4,7 @@ use headwater_client::Uuid;
 use headwater_client::consumer::{Discontinuity, DiscontinuityKind, LogPosition};
 use headwater_connector_api::Fields;
 
-/// How far a partition is mirrored, and how its copy differs.
+/// The mirroring progress of one partition, with known differences from the source, such as offsets deleted before they were copied.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Position {
     /// The next offset to copy; 0 if nothing was read.
@@ -17,7 +17,7 @@ pub(crate) struct Position {
     pub last_record: Option<(i64, i32)>,
     /// How many offsets the source deleted before they were copied.
     pub deleted: i64,
-    /// How often the source lost records after they were copied.
+    /// The number of times that the source partition was truncated, losing records that were already mirrored.
     pub truncations: i64,
     /// How often the source's topic was recreated.
     pub recreations: i64,
@@ -25,7 +25,7 @@ pub(crate) struct Position {
     pub stopped: Option<(i64, String)>,
 }
 
-/// Whether both ids are known and differ.
+/// Whether a topic was recreated: its stored and current topic ids are both known and differ.
 pub(crate) fn is_other_topic(stored: Uuid, current: Uuid) -> bool {
     !stored.is_zero() && !current.is_zero() && stored != current
 }
@@ -36,7 +36,7 @@ impl Position {
         let id = |name| stored.text(name).and_then(|id| id.parse().ok()).unwrap_or(Uuid::ZERO);
         let count = |name| stored.integer(name).unwrap_or(0);
         let next_offset = stored.integer("offset").map_or(0, |last| last.saturating_add(1).max(0));
-        // A user who alters `offset` may leave the other fields, which then describe another position.
+        // Detect whether a user has altered `offset`; the other stored fields may then still describe the old position.
         let is_unaltered = stored.integer("next_offset") == Some(next_offset);
         let epoch = stored.integer("leader_epoch").and_then(|epoch| epoch.try_into().ok());
         Self {
@@ -83,7 +83,8 @@ impl Position {
         LogPosition { topic_id: self.topic_id, offset, leader_epoch }
     }
 
-    /// Moves past a discontinuity. Returns false if it affects only markers and aborted records that were already read.
+    /// Moves the position past deleted records, a log truncation or a topic recreation in the source. Returns false if that affects only
+    /// transaction markers and aborted records that were already read.
     pub(super) fn resume_after(&mut self, discontinuity: &Discontinuity) -> bool {
         let resume_at = discontinuity.resume_at;
         let (counter, increment) = match discontinuity.kind {

@@ -11,8 +11,8 @@ use crate::flow::Flow;
 use crate::formats::{OffsetSync, partition};
 use crate::offset_map::Run;
 
-/// A partition with more runs than this in one commit gets a sync only every `offset.lag.max` records. Otherwise a heavily
-/// compacted topic would need a sync for each record.
+/// If one commit has more contiguous offset ranges than this for a partition, offset syncs are written only every `offset.lag.max`
+/// records. Otherwise a heavily compacted topic would need one for each record.
 const MAX_EXACT_RUNS: usize = 64;
 
 pub(super) struct SyncWriter {
@@ -65,7 +65,8 @@ impl WriteObserver for SyncWriter {
     }
 }
 
-/// The runs that get a sync. Kafka's checkpoint connector sees only the last record of each, so long runs are split.
+/// Selects the mirrored offset ranges that get an offset sync. Long ranges are split, because Kafka's checkpoint connector sees only the
+/// last record of each.
 fn select(runs: &[Run], max_lag: i64) -> Vec<Run> {
     let (mut selected, mut unsynced) = (Vec::new(), 0);
     for (index, run) in runs.iter().enumerate() {

@@ -29,7 +29,7 @@ use crate::settings::{ASSIGNED_PARTITIONS, SourceConfig};
 
 struct TopicState {
     remote: Arc<str>,
-    /// Only in a migration.
+    /// The target topic's limits, such as on record size and timestamps. Set only in a migration (`headwater mirror`).
     limits: Option<Limits>,
 }
 
@@ -41,7 +41,7 @@ pub(super) struct MirrorTask {
     positions: BTreeMap<TopicPartition, Position>,
     /// The partitions whose positions the next batch stores.
     changed: BTreeSet<TopicPartition>,
-    /// When the consumer's positions are compared with `positions`.
+    /// The timer for advancing the stored `positions` to the source consumer's current positions.
     position_check: Timer,
     bytes: Schema,
     syncs: Option<SyncWriter>,
@@ -125,7 +125,7 @@ impl MirrorTask {
         Ok(())
     }
 
-    /// Starts again with partitions whose copy was deleted.
+    /// Detects recreated target topics, and mirrors their partitions again from the start unless they already have records.
     async fn check_copies(&mut self) -> Result<()> {
         let copies = topics::list_copies(&self.flow, &self.admins, self.topics.keys()).await?;
         let extents = topics::extents(&self.flow, self.admins.of(Cluster::Target), &copies).await?;
@@ -204,7 +204,8 @@ impl MirrorTask {
         self.consumer.resume_after(discontinuity).await.map_err(source_error)
     }
 
-    /// Prepares the copy for records of one partition. Returns the index of the first one that it cannot accept, with the cause.
+    /// Prepares the target topic to accept one partition's records. Returns the index of the first record that it cannot accept, with the
+    /// cause.
     async fn admit(&mut self, records: &[ConsumedRecord<'_>]) -> Result<Option<(usize, String)>> {
         let Some(TopicState { remote, limits: Some(limits) }) = self.topics.get_mut(records[0].topic) else {
             return Ok(None);
@@ -235,7 +236,7 @@ impl MirrorTask {
         Ok(None)
     }
 
-    /// Converts records of one partition.
+    /// Converts consumed records of one source partition for the target topic, and adds them to `batch`.
     async fn copy(&mut self, records: &[ConsumedRecord<'_>], batch: &mut SourceBatch) -> Result<()> {
         let partition = records[0].place();
         if self.positions[&partition].stopped.is_some() {
@@ -278,7 +279,7 @@ impl SourceTask for MirrorTask {
     async fn poll(&mut self) -> Result<SourceBatch> {
         let mut batch = SourceBatch::default();
         if self.topics.is_empty() {
-            // The task's topics were deleted; the connector notices that at its next refresh.
+            // Idle if all of the task's topics were deleted, until the connector notices that at its next topic refresh.
             sleep(POLL_TIMEOUT).await;
             return Ok(batch);
         }
@@ -295,7 +296,8 @@ impl SourceTask for MirrorTask {
                 None => return Err(source_error(error)),
             },
         }
-        // Positions also pass markers and aborted records. Without them a transactional topic would always seem to lag.
+        // Periodically store the consumer's positions, which also advance past transaction markers and aborted records. Otherwise a
+        // transactional topic would always appear to lag.
         if self.position_check.take() {
             for (partition, consumed) in self.consumer.positions().await.map_err(source_error)? {
                 let position = &self.positions[&partition];
@@ -335,7 +337,7 @@ fn copy_settings_and_acls(
     let mut acls_timer = Timer::new(config.acls_interval.filter(|_| flow.context.task_id() == 0));
     let (flow, admins, mut tasks) = (Arc::clone(flow), Arc::clone(admins), JoinSet::new());
     let copy = async move {
-        // An outage must not stop the records. The next interval tries again.
+        // Only warn if syncing topic settings or ACLs fails, so that records keep being mirrored. The next interval retries.
         let warn = |error: ConnectError| flow.context.warn(error.to_string());
         loop {
             if settings_timer.take() {

@@ -1,4 +1,4 @@
-//! Which topic settings are copied, and keeping them equal.
+//! Selects the topic settings to mirror, and keeps them in sync from the source cluster to the target.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::cluster::Cluster;
 use crate::flow::Flow;
 use crate::settings::{Patterns, SourceConfig};
 
-/// The topics whose settings are in memory at once.
+/// The number of topics whose settings are requested at once, which bounds the memory used.
 pub(crate) const TOPICS_PER_REQUEST: usize = 200;
 // Values of `config_source` in a DescribeConfigs response.
 pub(crate) const FROM_TOPIC: i8 = 1;
@@ -78,7 +78,8 @@ impl SettingRules {
     }
 }
 
-/// Whether the source's value would lower a limit of the copy or remove its codec.
+/// Whether the target topic must keep its own value of a setting, because the source's value would lower a size or timestamp limit or
+/// remove the compression codec.
 fn is_needed_by_records(source: &Entry, target: &Entry) -> bool {
     let number = |entry: &Entry| entry.value.as_ref()?.parse::<i64>().ok();
     match source.name.as_str() {

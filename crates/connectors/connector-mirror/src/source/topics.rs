@@ -32,7 +32,7 @@ impl Admins {
     pub(crate) async fn refuse_same_cluster(&self) -> Result<()> {
         let source = self.source.describe_cluster().await.map_err(|error| Cluster::Source.error(error))?;
         let target = self.target.describe_cluster().await.map_err(|error| Cluster::Target.error(error))?;
-        // Clusters that were formatted from the same example have the same id.
+        // Compare broker addresses too, because distinct clusters formatted from the same example configuration have the same cluster id.
         let shares_broker = source
             .brokers
             .iter()
@@ -88,7 +88,7 @@ pub(crate) async fn list(
     Ok(topics)
 }
 
-/// The existing copies of these source topics, by their names in the target.
+/// Lists the target cluster's topics that mirror these source topics, keyed by target topic name.
 pub(crate) async fn list_copies(
     flow: &Flow,
     admins: &Admins,
@@ -158,7 +158,8 @@ pub(super) async fn prepare_target(
     Ok(prepared)
 }
 
-/// Leaves out the settings that the target refuses: other Kafka versions and hosted services have settings of their own.
+/// Creates a target topic, omitting the settings that the target cluster rejects: other Kafka versions and hosted services support
+/// different settings.
 async fn create(
     flow: &Flow,
     config: &SourceConfig,

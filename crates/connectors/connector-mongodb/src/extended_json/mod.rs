@@ -1,6 +1,7 @@
 //! BSON as JSON text, byte for byte as MongoDB's Java driver writes it, and with the shell syntax that it reads.
 //!
-//! The `bson` crate's own conversion has neither the legacy `STRICT` mode, nor Java's spacing, escapes and doubles.
+//! The `bson` crate's JSON conversion is not used, because it lacks the legacy `STRICT` mode, and formats spacing, escapes and doubles
+//! differently from the Java driver.
 
 mod read;
 #[cfg(test)]

@@ -39,7 +39,7 @@ pub fn parse_documents(text: &str) -> Result<Vec<Document>> {
 /// Parses an ISO 8601 date, which is in UTC unless it has an offset.
 pub fn parse_date(text: &str) -> Option<DateTime> {
     let with_offset = text.parse::<jiff::Timestamp>().ok().map(jiff::Timestamp::as_millisecond);
-    // `Timestamp` ends before the last day of 9999, which is a common value for "never".
+    // Fall back to a civil date in UTC: the range of `jiff::Timestamp` ends before the last day of 9999, a common value for "never".
     let in_utc = || {
         let date: civil::DateTime = text.strip_suffix('Z').unwrap_or(text).parse().ok()?;
         let epoch = TimeZone::UTC.to_datetime(jiff::Timestamp::UNIX_EPOCH);
@@ -116,7 +116,7 @@ impl<'a> Parser<'a> {
         Ok(values)
     }
 
-    /// As in Java, commas between the items are optional.
+    /// Parses list items up to the closing character `end`. As in MongoDB's Java driver, the commas between them are optional.
     fn items(&mut self, end: char, mut item: impl FnMut(&mut Self) -> Result<()>) -> Result<()> {
         self.depth += 1;
         if self.depth > MAX_DEPTH {
@@ -283,7 +283,7 @@ fn integer(value: &Bson) -> Option<i64> {
     }
 }
 
-/// The subtype is a number, or hexadecimal text.
+/// Builds a BSON binary value from base64 data and a subtype, which is a number or hexadecimal text.
 fn binary(base64: &Bson, subtype: &Bson) -> Option<Bson> {
     let subtype = match subtype {
         Bson::String(hex) => u8::from_str_radix(hex, 16).ok()?,
@@ -301,7 +301,7 @@ fn regex(pattern: &str, options: &str) -> Option<Bson> {
     )
 }
 
-/// The `bson` crate has no constructor for a pointer, so it is read from its encoding.
+/// Builds a BSON DBPointer by decoding hand-built bytes, because the `bson` crate has no constructor for it.
 fn pointer(namespace: &str, id: ObjectId) -> Option<Bson> {
     let length = |bytes: usize| i32::try_from(bytes).ok().map(i32::to_le_bytes);
     let body =

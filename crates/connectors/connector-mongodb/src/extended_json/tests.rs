@@ -1,4 +1,4 @@
-//! The writer beside the Java driver's recorded output, and the reader beside the writer.
+//! Compares the Extended JSON writer with the Java driver's recorded output, and the reader with the writer.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -18,7 +18,7 @@ macro_rules! recorded {
     };
 }
 
-/// The values of the topic of the collection that has every type.
+/// Extracts from recorded connector output the record values for the `types` collection, which contains every BSON type.
 fn values(lines: &str) -> Vec<Value> {
     let lines =
         [":TIME", ":ORD", ":NUMBER"].iter().fold(lines.to_owned(), |lines, word| lines.replace(word, ":0"));

@@ -126,7 +126,7 @@ impl Writer {
             }
             match element.value() {
                 Ok(value) => self.value(value)?,
-                // The server stores strings that are not UTF-8. Java reads them with replacement characters.
+                // MongoDB can store strings with invalid UTF-8. Decode them with replacement characters, as the Java driver does.
                 Err(_) => self.value(element.value_utf8_lossy().map_err(invalid_bson)?.as_raw_bson_ref())?,
             }
         }
@@ -144,7 +144,7 @@ impl Writer {
         Ok(())
     }
 
-    /// An object, inside another with the name `wrapper` if there is one.
+    /// Writes a JSON object, nested as the field `wrapper` of an outer object if that name is given.
     fn wrapped(&mut self, wrapper: Option<&str>, members: &[(&str, RawBsonRef<'_>)]) -> Result<()> {
         let Some(wrapper) = wrapper else { return self.object(members) };
         self.out.push('{');
@@ -213,9 +213,9 @@ impl Writer {
         }
     }
 
-    /// The `bson` crate keeps a pointer's parts private, so they are read from its encoding.
+    /// Writes a BSON DBPointer as JSON. Its namespace and id are read from its encoding, because the `bson` crate keeps them private.
     fn pointer(&mut self, pointer: RawBsonRef<'_>) -> Result<()> {
-        // The document's length, the type, the empty name, and the namespace's length.
+        // The bytes before a DBPointer's namespace: the document length, the element type, the empty field name and the namespace length.
         const HEAD: usize = 4 + 1 + 1 + 4;
         let mut encoded = RawDocumentBuf::new();
         encoded.append(cstr!(""), pointer);

@@ -26,7 +26,7 @@ impl Handler {
         }
     }
 
-    /// A tombstone, and an event that changes no document, give no write.
+    /// Converts a change event to MongoDB writes. A tombstone, or an event that changes no document, yields none.
     pub fn writes(self, mut documents: Documents) -> Result<Vec<Write>> {
         let Some(event) = documents.value.take() else { return Ok(Vec::new()) };
         match self {
@@ -66,7 +66,8 @@ fn change_stream(mut event: Document) -> Result<Vec<Write>> {
     Ok(vec![write?])
 }
 
-/// Arrays are truncated by a write of their own, because one update cannot change both an array and its items.
+/// Converts a change stream's update description to writes. Array truncations get a separate write, because one update cannot change both
+/// an array and its items.
 fn update(key: Document, mut description: Document) -> Result<Vec<Write>> {
     let truncation = |array: &Bson| {
         let array = array.as_document()?;
@@ -106,7 +107,8 @@ fn debezium_mongodb(key: &Document, event: &Document) -> Result<Write> {
     }
 }
 
-/// The key's columns are the `_id`. A row without a key is found by all of its former values.
+/// Converts a Debezium event from a SQL database to a write. The key columns form the `_id`; a row without a key is matched by all of its
+/// `before` values.
 fn debezium_sql(key: Document, mut event: Document) -> Result<Write> {
     let operation = text(&event, "op")?.to_owned();
     let row = |event: &mut Document| {

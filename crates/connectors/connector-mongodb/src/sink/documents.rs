@@ -22,7 +22,7 @@ impl Part {
 }
 
 pub struct Documents {
-    /// A key that is no document, such as plain text, is an error only if it is used.
+    /// The record's key as a document. A conversion error, as for plain text, is reported only if the key is used.
     key: Result<Option<Document>>,
     pub value: Option<Document>,
 }
@@ -65,7 +65,7 @@ fn from_bytes(bytes: &[u8]) -> Result<Document> {
     raw.try_into().map_err(invalid_bson)
 }
 
-/// The conversion to a `Document` is recursive and has no limit of its own.
+/// Rejects BSON that is nested too deeply, because the conversion to `Document` is recursive and has no depth limit.
 fn check_depth(elements: RawIter<'_>, depth: usize) -> Result<()> {
     if depth > MAX_DEPTH {
         return Err(ConnectError::data("The document is nested too deeply."));

@@ -70,7 +70,7 @@ impl IdStrategy {
             Self::Coordinates => {
                 format!("{}#{}#{}", record.record.topic, record.partition.index, record.offset).into()
             }
-            // Java gives every record without a key the same empty `_id`, so that they overwrite each other.
+            // Require a record key. The Java connector gives all keyless records the same empty `_id`, so they overwrite each other.
             Self::FullKey => documents.required(Part::Key)?.clone().into(),
             Self::Provided(part) => provided(documents, *part)?,
             Self::UuidProvided(part) => match provided(documents, *part)? {

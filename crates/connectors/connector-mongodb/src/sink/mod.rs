@@ -18,7 +18,7 @@ use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTa
 use settings::Settings;
 use task::Task;
 
-/// MongoDB's `MongoSinkConnector`.
+/// A sink connector that writes records to MongoDB, compatible with MongoDB's `MongoSinkConnector`.
 pub struct MongoSink;
 
 #[async_trait]

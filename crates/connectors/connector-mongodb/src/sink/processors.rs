@@ -1,4 +1,4 @@
-//! `post.processor.chain`: what changes a record's documents before they are written.
+//! The post-processors (`post.processor.chain`) that modify a record's key and value documents before they are written to MongoDB.
 
 use headwater_connect_data::java::full_match_regex;
 use headwater_connect_data::{Named, Result};
@@ -21,7 +21,8 @@ pub enum Processor {
     ConvertTime { field: String },
 }
 
-/// In the names of the fields whose path matches, such as `value.address.city`, a pattern is replaced.
+/// A rule for renaming fields: if a field's path, such as `value.address.city`, matches `path`, then `pattern` in its name is replaced by
+/// `replacement`.
 pub struct Renaming {
     path: Regex,
     pattern: Regex,
@@ -122,7 +123,7 @@ fn member<'a>(entry: &'a Document, name: &str) -> Result<&'a str, String> {
     entry.get_str(name).map_err(|_| format!("An entry has no {name}"))
 }
 
-/// A renamed field moves to the end. It is dropped if its new name is in use.
+/// Applies the renaming rules to a document, recursively. A renamed field moves to the end, or is dropped if its new name already exists.
 fn rename(document: &mut Document, path: &str, renamings: &[Renaming]) {
     let mut renamed = Vec::new();
     retain(document, |name, value| {

@@ -28,7 +28,8 @@ impl Projection {
     }
 }
 
-/// Whether the first part of `path` matches `name`, and then the rest of the path if there is one.
+/// Matches the first segment of a dotted `path` against the field `name`. Returns `None` on a mismatch, and otherwise the rest of the
+/// path, if any.
 fn step<'a>(path: &'a str, name: &str) -> Option<Option<&'a str>> {
     let (first, rest) = path.split_once('.').map_or((path, None), |(first, rest)| (first, Some(rest)));
     let matches =
@@ -36,7 +37,8 @@ fn step<'a>(path: &'a str, name: &str) -> Option<Option<&'a str>> {
     matches.then_some(rest)
 }
 
-/// As in Java, a listed name keeps only those fields below it that are listed too, and a prefix keeps them all.
+/// Keeps only the fields on the allow list. As in the Java connector, a listed field keeps only its listed subfields, while a prefix
+/// pattern keeps all of them.
 fn allow(document: &mut Document, paths: &[&str]) {
     retain(document, |name, value| {
         let keeps_all = |path: &str| path != "*" && path.ends_with('*');
@@ -48,7 +50,7 @@ fn allow(document: &mut Document, paths: &[&str]) {
     });
 }
 
-/// As in Java, `*` removes every field that is not a document.
+/// Removes the fields that match a block list path. As in the Java connector, `*` removes every field that is not a document.
 fn block(document: &mut Document, path: &str) {
     retain(document, |name, value| match step(path, name) {
         None => true,

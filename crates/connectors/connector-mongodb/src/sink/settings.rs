@@ -1,4 +1,4 @@
-//! The sink's settings for each topic, and the writes that they make of a record.
+//! The sink's per-topic settings, and the conversion of records to MongoDB writes according to them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +19,7 @@ const DEFAULT_BATCH_SIZE: usize = 2000;
 
 pub struct Settings {
     pub deployment: Deployment,
-    /// Whether the task skips bad records, because the worker would fail at them.
+    /// Whether the sink task skips bad records itself, because reporting them to the worker would fail the task.
     pub skips_bad_records: bool,
     /// The settings for topics without overrides; `None` if only the overrides name a database.
     default: Option<TopicSettings>,
@@ -74,7 +74,7 @@ fn skips_bad_records(config: &SinkConfig) -> Result<bool, ConfigProblem> {
         (None, _)
         | (Some(MongoTolerance::None), ErrorTolerance::None)
         | (Some(MongoTolerance::Data), ErrorTolerance::All) => Ok(false),
-        // Only the worker writes dead letters.
+        // The task may skip bad records itself only if there is no dead-letter topic, because only the worker can write to one.
         (Some(MongoTolerance::Data), ErrorTolerance::None) if config.dead_letter_topic.is_none() => Ok(true),
         _ => {
             Err(config.mongo_tolerance.invalid("Set errors.tolerance to match. An outage is never tolerated"))
@@ -82,7 +82,7 @@ fn skips_bad_records(config: &SinkConfig) -> Result<bool, ConfigProblem> {
     }
 }
 
-/// `writemodel.strategy`.
+/// The kind of MongoDB write for each record, as selected by `writemodel.strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Action {
     Insert,
@@ -147,12 +147,12 @@ pub struct TopicSettings {
     action: Action,
     /// Whether writes match documents by the fields inside `_id` (the business key). The server then generates the stored `_id`.
     has_business_key: bool,
-    /// `Some` if a tombstone deletes a document; true if it deletes by business key.
+    /// How a tombstone deletes a document: `Some(true)` by business key, `Some(false)` by `_id`. `None` if tombstones do not delete.
     tombstones: Option<bool>,
     /// The options of `create` for a time series.
     pub time_series: Option<Document>,
     pub batch_size: usize,
-    /// After how many commands to wait, and how long.
+    /// The write rate limit: the number of commands between pauses, and the length of each pause.
     pub rate_limit: Option<(u64, Duration)>,
 }
 
@@ -256,7 +256,7 @@ impl TopicSettings {
         }
     }
 
-    /// The fields that find the document with this `_id`.
+    /// Builds the query filter for a write: a match on `_id`, or on the fields inside `id` if that is a business key.
     fn key(&self, id: Bson, is_business_key: bool) -> Result<Document> {
         match id {
             id if !is_business_key => Ok(doc! { "_id": id }),
@@ -269,7 +269,7 @@ impl TopicSettings {
     }
 }
 
-/// Nested fields become paths, so that the target's other fields below them do not matter.
+/// Flattens nested fields to dotted paths, so that other subfields of the stored document do not matter.
 fn flatten(fields: Document) -> Document {
     let mut flat = Document::new();
     for (name, value) in fields {

@@ -13,13 +13,13 @@ use super::settings::{Settings, TopicSettings};
 use super::write::{Command, Write};
 use crate::connection::{Namespace, classify, code, invalid_bson, is_transient};
 
-/// Half of the server's limit for a command.
+/// The maximum size of the statements in one write command: half of MongoDB's 16 MiB limit.
 const MAX_COMMAND_BYTES: usize = 8 * 1024 * 1024;
 const NAMESPACE_EXISTS: i32 = 48;
 /// With these codes one statement fails a whole command: `BadValue`, `FailedToParse`, `TypeMismatch`, `Overflow`, `InvalidBSON`,
 /// `InvalidNamespace` and `BSONObjectTooLarge`.
 const STATEMENT_CODES: [i32; 7] = [2, 9, 14, 15, 22, 73, 10334];
-/// With these codes every statement would fail: `Unauthorized`, and the quotas of Atlas and of the server.
+/// MongoDB error codes that would fail every write, not just one record: `Unauthorized`, and exceeded Atlas or server quotas.
 const TARGET_CODES: [i32; 3] = [13, 8000, 12501];
 
 /// A write, with the index of its record in the `put`.
@@ -28,7 +28,8 @@ struct PlannedWrite<'a> {
     settings: &'a TopicSettings,
     namespace: Namespace,
     write: Write,
-    /// The number of leading records that are fully written after this write; `None` if a later record has been written by then.
+    /// How many records from the start of the `put` batch are fully written once this write succeeds; `None` if the written records are
+    /// not a prefix of the batch at that point.
     prefix: Option<usize>,
 }
 
@@ -60,7 +61,8 @@ struct Writer {
 impl Task {
     pub async fn start(settings: Settings, context: Context) -> Result<Self> {
         let client = settings.deployment.connect().await?.client;
-        // Offsets are committed after the response, so a write must survive a failover and a crash.
+        // Default to a journaled majority write concern: Kafka offsets are committed after the response, so a write must survive a
+        // failover and a crash.
         let mut concern: WriteConcern = client.write_concern().cloned().unwrap_or_default();
         if concern.w.is_none() {
             concern.w = Some(Acknowledgment::Majority);
@@ -100,7 +102,7 @@ impl SinkTask for Task {
                 Err(error) => self.writer.reject(put, index, error.message())?,
             }
         }
-        // A stable sort: the order matters only within a collection.
+        // Group the writes by collection. The sort is stable, because the order within a collection matters.
         planned.sort_by(|left, right| left.namespace.cmp(&right.namespace));
         let prefixes = prefixes(&Vec::from_iter(planned.iter().map(|it| it.index)));
         planned.iter_mut().zip(prefixes).for_each(|(planned, prefix)| planned.prefix = prefix);
@@ -116,7 +118,8 @@ impl SinkTask for Task {
     }
 }
 
-/// [`Planned::prefix`] for writes with these record indexes.
+/// Computes [`PlannedWrite::prefix`], the number of leading records that are fully written, after each of the writes with these record
+/// indexes.
 pub(super) fn prefixes(indexes: &[usize]) -> Vec<Option<usize>> {
     let ends = indexes.iter().scan(0, |end, index| {
         *end = (index + 1).max(*end);
@@ -167,7 +170,8 @@ impl Writer {
             if let Some(message) = refusal {
                 self.reject(put, run[done - 1].index, &format!("MongoDB refuses the record: {message}"))?;
             }
-            // After a refusal the commands are smaller, so that many bad records do not resend the same statements many times.
+            // Halve the bulk write size after a rejection and double it after a success, so that many bad records do not cause the same
+            // statements to be resent repeatedly.
             limit = if done == count { (limit * 2).min(settings.batch_size) } else { (count / 2).max(1) };
             put.acknowledge(run[..done].iter().rev().find_map(|it| it.prefix).unwrap_or(0));
             let may_yield = run[..done].last().is_some_and(|it| it.prefix.is_some());
@@ -225,7 +229,7 @@ impl Writer {
     }
 }
 
-/// A response with `ok: 1` can still report errors.
+/// Classifies the response to a write command, which can report write errors even with `ok: 1`.
 fn outcome(response: &Document) -> Result<Outcome> {
     let describe = |error: &Document| {
         (error.get_i32("code").unwrap_or_default(), error.get_str("errmsg").unwrap_or_default().to_owned())

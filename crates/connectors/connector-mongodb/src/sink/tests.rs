@@ -1,4 +1,4 @@
-//! What the comparison with the Java sink does not show: records that must not be written as they are.
+//! Tests of records that the MongoDB sink must not write unchanged. The comparison tests against the Java sink do not cover these cases.
 
 use headwater_connect_data::{Properties, Record, Result, SchemaAndValue};
 use headwater_connector_api::{Context, FileAccess, Partition, SinkRecord};

@@ -26,7 +26,7 @@ impl Write {
         Self::new(Command::Insert, document)
     }
 
-    /// Inserts the document if none has the fields of `key`.
+    /// Builds an upsert that replaces the document matching `key`, or inserts it if there is none.
     pub fn replace(key: Document, document: Document) -> Result<Self> {
         document.keys().try_for_each(|name| check_name(name))?;
         Self::update(key, document, true)

@@ -16,7 +16,7 @@ pub const BATCH_SIZE: u32 = 2000;
 const AWAIT_TIME: Duration = Duration::from_millis(400);
 /// How long a poll waits for the server.
 pub const POLL_TIME: Duration = Duration::from_millis(500);
-/// A poll ends after this much BSON.
+/// The number of BSON bytes after which a poll stops reading from the MongoDB cursor.
 pub const POLL_BYTES: usize = 512 * 1024;
 
 pub struct Cursor {

@@ -8,7 +8,8 @@ use mongodb::bson::{RawDocument, RawDocumentBuf, Timestamp};
 
 use crate::connection::Namespace;
 
-/// Fields that we add to an offset. The Java connectors ignore them, and repeat an interrupted snapshot.
+/// One of the fields that Headwater adds to a source offset to resume a snapshot. The Java connectors ignore these fields and restart an
+/// interrupted snapshot.
 const COLLECTION: &str = "snapshot_collection";
 const ID: &str = "snapshot_id";
 
@@ -20,7 +21,7 @@ pub enum Resume {
 }
 
 impl Resume {
-    /// A token's `_data` is hexadecimal, and starts with the type byte 82 and the cluster time.
+    /// The cluster time of this resume position. A resume token's `_data` has it in hexadecimal, after the type byte `82`.
     pub fn time(&self) -> Option<Timestamp> {
         let data = match self {
             Self::At(time) => return Some(*time),

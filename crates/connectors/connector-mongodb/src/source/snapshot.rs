@@ -26,7 +26,7 @@ pub struct Snapshot {
     /// The collections that are not yet opened, each with its pipeline.
     remaining: VecDeque<(Namespace, Vec<Document>)>,
     current: Option<(Arc<Namespace>, Cursor)>,
-    /// A document is held back until it is known whether it is the last.
+    /// The most recently read document, which is held back until it is known whether it is the last one.
     held: Option<(Arc<Namespace>, RawDocumentBuf)>,
     read_concern: Document,
     /// The snapshot's position; `None` once the snapshot is complete.
@@ -54,7 +54,8 @@ impl Snapshot {
                 position.last.as_ref().filter(|_| position.collection.as_ref() == Some(&namespace))
             {
                 let id = Document::try_from(last).map_err(invalid_bson)?.remove("_id");
-                // Unlike the query operator, the expression `$gt` also compares values of different types.
+                // Resume after the last `_id` with `$expr`, whose `$gt` also compares values of different BSON types, unlike the query
+                // operator.
                 pipeline.push(doc! { "$match": { "$expr": { "$gt": ["$_id", { "$literal": id }] } } });
             }
             pipeline.push(doc! { "$sort": { "_id": 1 } });
@@ -134,7 +135,8 @@ impl Snapshot {
     }
 }
 
-/// Reads see nothing that can be rolled back, and everything from before the change stream's position, also on a secondary.
+/// The MongoDB read concern for snapshots: reads return only majority-committed data and include all writes before the change stream's
+/// position, even on a secondary.
 async fn read_concern(client: &Client) -> Result<Document, Error> {
     let response = client.database("admin").run_command(doc! { "ping": 1 }).await?;
     let now = response.get_document("$clusterTime")?.get_timestamp("clusterTime")?;

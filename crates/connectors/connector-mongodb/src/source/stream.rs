@@ -11,7 +11,8 @@ use crate::connection::{Connection, Namespace, classify, code, invalid_bson};
 pub const SPLIT_STAGE: &str = "$changeStreamSplitLargeEvent";
 /// The wire version of MongoDB 7.0, from which large change events can be split.
 const FIRST_WIRE_VERSION_THAT_SPLITS: i32 = 21;
-/// `CappedPositionLost`, `ChangeStreamFatalError` and `ChangeStreamHistoryLost`.
+/// The MongoDB error codes with which a change stream cannot resume: `CappedPositionLost`, `ChangeStreamFatalError` and
+/// `ChangeStreamHistoryLost`.
 const POSITION_LOST: [i32; 3] = [136, 280, 286];
 
 /// The scope of a change stream: a deployment, a database or a collection.
@@ -68,7 +69,7 @@ impl StreamSpec {
         if splits && !pipeline.iter().any(|stage| stage.contains_key(SPLIT_STAGE)) {
             pipeline.push(doc! { SPLIT_STAGE: {} });
         }
-        // The token of an empty first batch is the stream's start.
+        // Request an empty first batch, whose resume token is the change stream's start position.
         let mut command = doc! { "aggregate": target, "pipeline": pipeline, "cursor": { "batchSize": 0 } };
         command.extend(self.collation.clone().map(|collation| ("collation".to_owned(), collation.into())));
         Ok((database, command))
@@ -170,12 +171,12 @@ impl Stream {
     }
 }
 
-/// The fields of the fragments so far, if an event is incomplete.
+/// Reassembles a change event that MongoDB split into fragments. Holds the fields received so far.
 #[derive(Default)]
 struct Fragments(Option<RawDocumentBuf>);
 
 impl Fragments {
-    /// Returns the event once it is complete, with the token of its last fragment.
+    /// Reassembles a split change event. Returns the event once it is complete, with the resume token of its last fragment.
     fn add(&mut self, event: RawDocumentBuf) -> Result<Option<RawDocumentBuf>> {
         let Ok(split) = event.get_document("splitEvent") else { return Ok(Some(event)) };
         let mut fields = self.0.take().unwrap_or_default();

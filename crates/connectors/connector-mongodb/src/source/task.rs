@@ -1,4 +1,4 @@
-//! The task of both sources: from a stored offset to a snapshot or a change stream.
+//! The source task shared by the Debezium and MongoDB connector classes. It resumes a snapshot or a change stream from the stored offset.
 
 use std::time::Instant;
 
@@ -16,14 +16,14 @@ const LOOKUP_WARNING: &str = "The document of an update is looked up when the ev
     state after the update, enable changeStreamPreAndPostImages on the collections, and set capture.mode.full.update.type=post_image \
     (Debezium) or change.stream.full.document=required (MongoDB's class).";
 
-/// Snapshot and stream are opened from `position` when they are needed.
+/// A MongoDB source task. It opens its snapshot and its change stream lazily from `position`.
 pub struct Task {
     source: Source,
     connection: Connection,
     context: Context,
     /// The position after the last record that a poll has returned.
     position: Position,
-    /// The position of the last offset that was returned.
+    /// The position in the last source offset that the task returned to the worker.
     reported: Option<Position>,
     snapshot: Option<Snapshot>,
     stream: Option<Stream>,
@@ -101,7 +101,7 @@ impl Task {
     }
 }
 
-/// The end of the oplog, before a snapshot if the mode has one.
+/// A start position at the current end of the oplog, with a pending snapshot if the snapshot mode has one.
 async fn current_position(connection: &Connection, source: &Source) -> Result<Position> {
     let resume = Stream::open(connection, &source.stream, None).await?.resume;
     Ok(Position {

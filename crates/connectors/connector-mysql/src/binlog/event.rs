@@ -1,4 +1,4 @@
-//! The events of both servers, as far as they matter for change capture.
+//! Decodes the MySQL and MariaDB binlog events that change data capture needs.
 
 use std::borrow::Cow;
 
@@ -32,7 +32,7 @@ pub enum Message<'a> {
         begins: bool,
     },
     Query(Query),
-    /// XA PREPARE also ends a transaction in the log.
+    /// The end of a transaction in the binlog: a commit, or an XA PREPARE.
     Commit {
         is_only_prepared: bool,
     },
@@ -158,7 +158,8 @@ impl Query {
                 Ok(StatusVarVal::SqlMode(mode)) => query.sql_mode = SqlMode(mode.0),
                 Ok(StatusVarVal::Charset { charset_client, collation_server, .. }) => {
                     (query.client_collation, query.server_collation) = (charset_client, collation_server);
-                    // Stop here, because MySQL and MariaDB use different codes for later status variables.
+                    // Stop parsing status variables after the character sets, because MySQL and MariaDB use different codes for the later
+                    // ones.
                     break;
                 }
                 _ => {}

@@ -1,6 +1,7 @@
 //! The optional metadata of a table map: names, signedness, character sets and labels. Everything here is pure.
 //!
-//! It describes the rows that follow, so it overrides a definition that missed a statement, such as one with `sql_log_bin=0`.
+//! Table map metadata describes the row events that follow it, so it overrides a stored table definition that missed a DDL statement,
+//! such as one run with `sql_log_bin=0`.
 
 use std::collections::{BTreeMap, HashMap};
 use std::iter::from_fn;
@@ -77,7 +78,8 @@ impl Metadata {
             matches!(it.family(), Boolean | Integer { .. } | Float | Real | Double | Decimal | Year)
         });
         let numbers: Vec<_> = numbers.collect();
-        // Not every server version has a signedness bit for YEAR. Keep the definition if the bits match it with YEAR columns excluded.
+        // Not every server version logs a signedness bit for YEAR columns. Leave the columns unchanged if their declared signedness
+        // matches the binlog's bits with YEAR columns excluded.
         let without_years =
             numbers.iter().filter(|column| column.family() != Year).map(|column| column.is_unsigned());
         if without_years

@@ -73,7 +73,8 @@ impl Binlog {
         server_id: u32,
     ) -> Result<Self> {
         let mut connection = Connection::open(settings).await?;
-        // Heartbeats each second show a dead connection to both sides. The capability makes MariaDB send its GTIDs.
+        // Request a heartbeat every second, so that both sides detect a dead connection. `@mariadb_slave_capability` makes MariaDB send
+        // its GTIDs.
         connection.run("SET @master_heartbeat_period = 1000000000, @source_heartbeat_period = 1000000000, @mariadb_slave_capability = 4").await?;
         let mut request = BinlogStreamRequest::new(server_id);
         if server_id == 0 {
@@ -90,7 +91,7 @@ impl Binlog {
         Ok(Self(connection.0.get_binlog_stream(request).await.map_err(driver_error)?))
     }
 
-    /// Dropping the future loses no event.
+    /// Reads the next binlog event. It is cancel-safe: dropping the future loses no event.
     pub async fn next(&mut self) -> Result<Option<Event>, Error> {
         Ok(self.0.next().await.transpose()?)
     }
@@ -103,7 +104,8 @@ pub fn malformed(event: &Event) -> ConnectError {
     ))
 }
 
-/// The tables and databases whose definition a statement after `position` has changed. The catalog is right about all others.
+/// Scans the binlog from `position` for DDL, and returns the tables and databases that it changed. For all others, the current definition
+/// is also valid at `position`.
 pub async fn changed_since(
     settings: &Settings,
     server: &Server,

@@ -1,6 +1,7 @@
 //! Table maps and row images. Everything here is pure.
 //!
-//! The driver's decoder is not used: it builds the column metadata again for each row, and takes signedness from optional metadata.
+//! This module replaces the MySQL driver's binlog row decoder, which rebuilds the column metadata for each row and reads integer
+//! signedness from metadata that the server may omit.
 
 use headwater_change_events::time::SECOND_US;
 
@@ -60,12 +61,13 @@ impl Storage {
                 [Self::Timestamp, Self::DateTime, Self::Time][usize::from(column_type - 17)](fraction)
             }
             15 | 253 => Self::Variable(length_bytes(metadata.little_endian(2)?)),
-            // VECTOR, BLOB and TEXT, GEOMETRY.
+            // The column type codes of VECTOR (242), BLOB and TEXT (249 to 252), and GEOMETRY (255).
             242 | 249..=252 | 255 => Self::Variable(metadata.byte()?),
             245 => Self::Json(metadata.byte()?),
             254 => match (metadata.byte()?, metadata.byte()?) {
                 (247 | 248, bytes @ 1..=8) => Self::Enum { bytes },
-                // Two bits of the first byte are the inverted high bits of the length.
+                // Bits 0x30 of the first metadata byte are the inverted high bits of the column's length, and so determine the size of
+                // its length prefix.
                 (real_type, _) => Self::Fixed(if real_type & 0x30 == 0x30 { 1 } else { 2 }),
             },
             _ => return None,
@@ -75,7 +77,7 @@ impl Storage {
     fn holds(self, family: Family, has_fraction: bool) -> bool {
         match (self, family) {
             (Self::Integer { bytes }, Family::Integer { bytes: expected }) => bytes == expected,
-            // MariaDB's old format with a fraction has a size that the log does not tell.
+            // Reject MariaDB's old temporal format if the column has fractional seconds, because the binlog does not give its size.
             (Self::Time(fraction), Family::Time)
             | (Self::DateTime(fraction), Family::DateTime)
             | (Self::Timestamp(fraction), Family::Timestamp) => fraction.is_some() || !has_fraction,
@@ -124,7 +126,8 @@ impl Storage {
                 })
             }
             Self::Time(Some(bytes)) => {
-                // Seconds and fraction form one biased integer, so the fraction of a negative time borrows from its seconds.
+                // Decode the TIME's seconds and fraction together as one biased integer, because the fraction of a negative time borrows
+                // from its seconds.
                 let bits = 8 * u32::from(bytes);
                 let signed = reader.big_endian(3 + usize::from(bytes))?.cast_signed() - (0x80_0000 << bits);
                 let fraction = (signed.abs() & ((1 << bits) - 1)) * 100i64.pow(3 - u32::from(bytes));
@@ -195,7 +198,8 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Whether the types, and any names, are those of `definition`. MariaDB appends a hidden hash for each unique key on long text.
+    /// Whether the binlog's column types, and its column names if present, match the table `definition`. Allows for the hidden hash
+    /// column that MariaDB appends for each unique key on long text.
     pub fn fits(&self, definition: &Definition, is_mariadb: bool) -> bool {
         let is_hash = |index: usize| {
             let has_its_name = self.names.get(index).is_none_or(|name| name.starts_with("DB_ROW_HASH_"));
@@ -211,7 +215,7 @@ impl Layout {
             })
     }
 
-    /// Replaces `cells` with those of the next image, which has all columns.
+    /// Decodes the next row image of a binlog row event into `cells`, replacing their contents. The image must include all columns.
     pub fn read_image<'a>(&self, reader: &mut Reader<'a>, cells: &mut Vec<Cell<'a>>) -> Option<()> {
         let nulls = reader.take(self.columns.len().div_ceil(8)).filter(|nulls| !nulls.is_empty())?;
         cells.clear();

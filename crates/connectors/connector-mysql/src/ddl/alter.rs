@@ -41,7 +41,7 @@ impl Definition {
         has_charsets.then_some(table)
     }
 
-    /// The clauses name the columns of the old table, so two columns can swap their names.
+    /// Applies the ALTER TABLE clauses that drop or change existing columns. Names refer to the old table, so two columns can swap names.
     fn keep_columns(&mut self, old: &Self, alterations: &[Alteration]) -> Option<()> {
         let mut columns: Vec<Option<Column>> = old.columns.iter().cloned().map(Some).collect();
         let mut names: Vec<Option<&str>> =
@@ -158,7 +158,7 @@ impl Definition {
         names.iter().map(|name| Some(self.columns[self.position(name)?].name.clone())).collect()
     }
 
-    /// The server names an index after its first column, with a number if that name is taken.
+    /// The name that the server gives an unnamed index: that of its first column, with a numeric suffix if the name is taken.
     fn index_name(&self, column: &str) -> String {
         let mut names =
             std::iter::once(column.to_owned()).chain((2..).map(|number| format!("{column}_{number}")));

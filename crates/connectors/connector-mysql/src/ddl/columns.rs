@@ -27,7 +27,7 @@ const LONG_TYPE_NAMES: [&str; 14] = [
 ];
 
 impl Parser<'_> {
-    /// A key that the column declares is added to `alterations`.
+    /// Parses a column definition and its FIRST or AFTER position. A key declared on the column is added to `alterations`.
     pub fn column(&mut self, alterations: &mut Vec<Alteration>) -> Option<(Column, Option<Place>)> {
         let (mut column, mut place) = (Column { name: self.name()?, ..Column::default() }, None);
         self.data_type(&mut column)?;
@@ -143,7 +143,7 @@ impl Parser<'_> {
         match self.take()? {
             Token::Text(text) => Some(text),
             now if now.is_any("CURRENT_TIMESTAMP NOW LOCALTIME LOCALTIMESTAMP") => Some(EPOCH.to_owned()),
-            // A prefix such as `b`, `N`, `_utf8mb4` or `DATE`.
+            // Parse a string literal with a prefix such as `b`, `N`, `_utf8mb4` or `DATE`.
             Token::Word(prefix) if matches!(self.peek(), Some(Token::Text(_))) => {
                 self.name().filter(|_| !prefix.eq_ignore_ascii_case("x"))
             }

@@ -23,7 +23,8 @@ pub enum Token<'a> {
     Symbol(char),
 }
 
-/// The contents of versioned comments are tokens: the server removes the `!` from those that it did not execute.
+/// Text inside MySQL's versioned comments is tokenized as SQL. This is safe because in the binlog the server removes the `!` from those
+/// that it did not execute.
 pub struct Lexer<'a> {
     rest: &'a str,
     mode: SqlMode,
@@ -83,7 +84,7 @@ impl<'a> Lexer<'a> {
         text
     }
 
-    /// A number includes its decimal point and the sign of its exponent.
+    /// Consumes a keyword, an unquoted name or a number. A number includes its decimal point and the sign of its exponent.
     fn word(&mut self) -> &'a str {
         let is_number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
         let ends_word = |&(index, c): &(usize, char)| {

@@ -21,7 +21,7 @@ pub struct Session<'a> {
     pub database: &'a str,
     pub sql_mode: SqlMode,
     pub server_charset: &'a str,
-    /// `lower_case_table_names`.
+    /// Whether the server folds table names to lower case (`lower_case_table_names`).
     pub folds_names: bool,
 }
 
@@ -37,7 +37,7 @@ pub enum Statement {
         charset: Option<String>,
     },
     DropDatabase(String),
-    /// The alterations turn an empty table into the new one.
+    /// A CREATE TABLE statement, represented as alterations applied to an empty table.
     CreateTable {
         id: TableId,
         if_missing: bool,
@@ -124,7 +124,7 @@ pub enum Place {
 impl Statement {
     pub fn parse(sql: &str, session: Session<'_>) -> Self {
         let mut tokens = Lexer::new(sql, session.sql_mode).peekable();
-        // MariaDB's `SET STATEMENT name = value FOR statement`.
+        // Skip MariaDB's prefix `SET STATEMENT name = value FOR`, and parse the statement after it.
         if tokens.next_if(|token| token.is("SET")).is_some() {
             if tokens.next_if(|token| token.is("STATEMENT")).is_none() {
                 return Self::Other;
@@ -140,7 +140,7 @@ impl Statement {
         }
     }
 
-    /// The tables whose definition it can change, and the ids of such databases.
+    /// The ids of the tables and databases whose definitions this DDL statement can change.
     pub fn targets(&self) -> Vec<TableId> {
         match self {
             Self::CreateDatabase { name, .. }

@@ -1,4 +1,5 @@
-//! A cursor over tokens, and the beginnings of statements. A method returns None for syntax that it does not know.
+//! The token cursor of the MySQL DDL parser, and the parsing of a statement's leading keywords. Methods return `None` for unrecognized
+//! syntax.
 
 use super::lexer::Token;
 use super::{Alteration, Session, Statement};
@@ -129,7 +130,7 @@ impl<'a> Parser<'a> {
         }
         self.eat_symbol('=');
         let name = self.name()?.to_ascii_lowercase();
-        // These collations of MariaDB apply to the character set that the column already has.
+        // MariaDB's `uca…` collations name no character set; they apply to the one that the column already has.
         name.split('_').next().filter(|charset| !charset.starts_with("uca")).map(str::to_owned)
     }
 

@@ -4,7 +4,7 @@ use super::parser::Parser;
 use super::{Alteration, Statement};
 use crate::schema::TableId;
 
-/// Reserved words, so no column has such a name without quotes.
+/// The keywords that start a table constraint or index. They are reserved, so they cannot be unquoted column names.
 const CONSTRAINTS: &str = "CONSTRAINT PRIMARY UNIQUE KEY INDEX FULLTEXT SPATIAL FOREIGN CHECK";
 
 impl Parser<'_> {
@@ -60,7 +60,7 @@ impl Parser<'_> {
         self.key_columns().map(|columns| Alteration::UniqueKey { name, columns, allows_null: false })
     }
 
-    /// Skips to the list of an index and reads it. None if it has an expression.
+    /// Skips to an index definition's column list and returns the column names. `None` if the list contains an expression.
     pub fn key_columns(&mut self) -> Option<Vec<String>> {
         while !self.eat_symbol('(') {
             self.take()?;

@@ -1,7 +1,8 @@
 //! The definitions of all tables, how statements change them, and how they are stored with the offsets.
 //!
-//! Each definition is the offset of a source partition of its own. A worker without transactions does not store several offsets
-//! atomically, so an entry has a version and the previous definition, and the position names the version that it belongs to.
+//! Each table definition is stored as the source offset of a separate source partition. A worker without transactions does not store
+//! several offsets atomically, so each entry also holds a schema version and the previous definition, and the binlog position's offset
+//! says which version applies.
 
 #[cfg(test)]
 mod tests;
@@ -21,7 +22,7 @@ use crate::schema::{Definition, TableId};
 #[derive(Debug)]
 pub struct TableChange {
     pub id: TableId,
-    /// `CREATE`, `ALTER` or `DROP`.
+    /// The type of the table's schema change: `CREATE`, `ALTER` or `DROP`.
     pub kind: &'static str,
     /// The definition after the statement; `None` after DROP, and if it is not known.
     pub definition: Option<Arc<Definition>>,
@@ -31,14 +32,15 @@ pub struct TableChange {
 pub struct Schemas {
     definitions: BTreeMap<TableId, Arc<Definition>>,
     version: i64,
-    /// The entries that must be stored, each with its definition as of `version`.
+    /// The tables whose changed definitions are not stored yet, each with its previous definition as of schema `version`.
     changed: BTreeMap<TableId, Option<Arc<Definition>>>,
-    /// Stored entries without a definition. They are deleted with the next change.
+    /// The tables whose stored schema history entries have no definition any more. The entries are deleted with the next schema change.
     dropped: Vec<TableId>,
 }
 
 impl Schemas {
-    /// The definitions as of `version`. Without a version there are none, and the stored entries are replaced.
+    /// Loads the table definitions of schema history version `version` from the source offsets. With `None`, starts without definitions
+    /// and replaces the stored entries.
     pub fn load(offsets: &SourceOffsets, prefix: &str, version: Option<i64>) -> Result<Self> {
         let mut schemas = Self { version: version.unwrap_or_default(), ..Self::default() };
         for (partition, entry) in
@@ -68,8 +70,9 @@ impl Schemas {
         self.version
     }
 
-    /// The entries of a new version, if anything has changed. They may be stored once a position of the old version is durable, and
-    /// must be durable before a position of the new one is stored.
+    /// Starts a new schema history version and returns the changed table definitions as source offset entries; `None` if nothing changed.
+    /// They may be stored once a binlog position of the old version is durable, and must be durable before a position of the new version
+    /// is stored.
     pub fn take_changes(&mut self, prefix: &str) -> Option<SourceOffsets> {
         if self.changed.is_empty() {
             return None;
@@ -119,7 +122,7 @@ impl Schemas {
             Statement::AlterTable(id, alterations) if new_name(alterations).is_some_and(|new| new != id) => {
                 statement.targets()
             }
-            // CREATE of a table that exists is MariaDB's CREATE OR REPLACE.
+            // Treat CREATE TABLE of an existing table as replacing it, because it can only be MariaDB's CREATE OR REPLACE.
             Statement::DropTables(_)
             | Statement::CreateTable { if_missing: false, .. }
             | Statement::CreateTableLike { if_missing: false, .. } => {
@@ -133,7 +136,7 @@ impl Schemas {
         }
     }
 
-    /// A table whose new definition cannot be derived is forgotten.
+    /// Applies a DDL statement to the table definitions, and returns the changes. A definition that cannot be derived is removed.
     pub fn apply(&mut self, statement: &Statement) -> Vec<TableChange> {
         let database = |charset: &str| {
             Some(Arc::new(Definition { charset: charset.to_owned(), ..Definition::default() }))

@@ -7,7 +7,7 @@ use crate::schema::Column;
 
 const START: &str = "CREATE DATABASE d; CREATE TABLE t (a int PRIMARY KEY, b text)";
 
-/// Statements after `START`, and the table `d.t` after them.
+/// Test cases: DDL to run after the `START` statements, and the expected definition of table `d.t` afterwards.
 const CASES: [(&str, &str); 17] = [
     (
         "ALTER TABLE t ADD (c date, d time), ADD INDEX (c), ALGORITHM = INSTANT",

@@ -30,7 +30,7 @@ pub struct Changes {
     has_events: bool,
     session: Arc<Session>,
     tables: Tables,
-    /// The end of the last event that has a position.
+    /// The binlog offset after the last event that reported its position.
     end: u64,
     /// The transaction's commit time, which MySQL's GTID event gives in microseconds.
     commit_time_us: Option<i64>,

@@ -1,7 +1,8 @@
 //! Incremental snapshots: tables are read in key ranges while the stream continues, without a write to the database.
 //!
-//! A chunk is read when queries see everything that was streamed so far, so it is not older than any event. It is sent when the stream
-//! has passed the end of the log at the time of the read. A row that changes in between is dropped, because its event takes its place.
+//! An incremental snapshot reads a chunk only once all streamed transactions are visible to queries, so its rows are not older than any
+//! emitted event. The chunk is sent when the stream passes the binlog end position recorded at the read. A row that changes in between is
+//! dropped, because its change event replaces it.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -122,7 +123,7 @@ impl Incremental {
         }
     }
 
-    /// Drops rows for which the stream has an event.
+    /// Removes rows from the pending incremental snapshot chunk, because a streamed change event supersedes them.
     pub fn supersede(&mut self, places: &[usize]) {
         if let Some(TableScan { chunk: Some((Ok(chunk), _)), .. }) = &mut self.current {
             places.iter().for_each(|place| chunk.rows[*place] = None);
@@ -186,7 +187,7 @@ pub async fn locking_clause(
     session: &Session,
 ) -> Result<Option<&'static str>> {
     let is_visible = if session.server.is_mariadb {
-        // Outside a transaction this is the position of the last commit.
+        // Outside a transaction, `committed_offset` returns the binlog position of the last commit that queries can see.
         let (file, offset) = connection.committed_offset().await?;
         streamed.is_reached_at(&file, offset)
     } else if let Some(gtids) = session.server.usable_gtids(&session.settings, streamed) {
@@ -212,7 +213,7 @@ impl TableScan {
             Some(definition) => definition.clone(),
             None => connection.definition(&id).await?.1,
         };
-        // Text then arrives in its column's character set, as in the log.
+        // Disable result conversion, so that text arrives in its column's character set, as it does in the binlog.
         connection.run("SET character_set_results = binary").await?;
         connection.run("SET SESSION TRANSACTION READ ONLY").await?;
         Ok(Self {
@@ -235,7 +236,7 @@ impl TableScan {
         let definition = &table.definition;
         let range = KeyRange::new(definition, request.surrogate_key.as_deref())?;
         let size = session.settings.common.incremental.chunk_rows;
-        // The user may lack the privilege to read the other columns.
+        // Select only the needed columns, because the user may lack the privilege to read the others.
         let columns = definition.columns.iter().enumerate().map(|(index, column)| {
             if table.uses(index) || definition.key.contains(&column.name) {
                 quoted(&column.name)
@@ -251,7 +252,8 @@ impl TableScan {
             request.condition.as_deref().filter(|condition| !condition.is_empty()).unwrap_or("true"),
             range.order(),
         );
-        // With a prepared statement, because the text protocol rounds FLOAT and would allow a second statement in the condition.
+        // Use a prepared statement, because the text protocol rounds FLOAT and would allow a second SQL statement in the snapshot's
+        // condition.
         let rows: Vec<mysql_async::Row> = self.connection.0.exec(sql, ()).await.map_err(driver_error)?;
         let mut chunk = Chunk::default();
         for (place, row) in rows.iter().enumerate() {

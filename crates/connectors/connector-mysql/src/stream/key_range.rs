@@ -8,8 +8,8 @@ use crate::schema::{Definition, Family, quoted};
 /// How a column's value is stored in the offset and compared.
 #[derive(Clone, Copy)]
 enum Form {
-    /// A numeric key, including ENUM, SET and BIT, which sort by their number. A text literal would be compared as a floating-point
-    /// number.
+    /// A numeric key column, including ENUM, SET and BIT, which sort by their numeric value. It needs a numeric literal, because MySQL
+    /// would compare a string literal as floating point.
     Number,
     /// A binary key value, written in hexadecimal.
     Bytes,
@@ -59,7 +59,7 @@ impl KeyRange {
         self.0.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")
     }
 
-    /// The expressions whose values [`Self::after`] takes.
+    /// SQL expressions that select each key column as text, in the form that [`Self::after`] accepts.
     pub fn key_texts(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|(name, form)| match form {
             Form::Number => format!("CAST({name} + 0 AS CHAR)"),

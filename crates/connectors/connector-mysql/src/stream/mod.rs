@@ -23,7 +23,7 @@ use crate::server::{Connection, Server};
 use crate::session::Session;
 use changes::Changes;
 
-/// While only other tables change, the position is stored this often, so that the server can purge its log.
+/// While only uncaptured tables change, the binlog position is stored at this interval, so that the server can purge old binlog files.
 const IDLE_OFFSETS: Duration = Duration::from_secs(5);
 /// How often the server's settings are checked again.
 const INSPECTIONS: Duration = Duration::from_secs(30);
@@ -36,7 +36,8 @@ pub struct Stream {
     session: Arc<Session>,
     binlog: Binlog,
     changes: Changes,
-    /// The time spent waiting since the last event. A paused task does not wait.
+    /// The time spent waiting for the binlog since the last event, used to detect a dead connection. Time during which the task is paused
+    /// does not count.
     silence: Duration,
     idle_offsets: Timer,
     inspections: Timer,

@@ -1,4 +1,4 @@
-//! Finds the definition for each table map of the log.
+//! Resolves each table map event in the binlog to its table's definition.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::session::Session;
 use crate::settings::SnapshotMode;
 use crate::table::Table;
 
-/// A table gets a new number each time that the server opens it.
+/// The maximum number of cached table maps. The limit is needed because a table gets a new binlog id each time the server opens it.
 const MAX_MAPPINGS: usize = 4096;
 
 pub struct MappedTable {
@@ -48,7 +48,7 @@ impl Tables {
         Ok(mapping.ok_or_else(error)?.captured.clone())
     }
 
-    /// Each statement repeats its table maps, so they can be forgotten between statements.
+    /// Clears the table map cache if it is too large. That is safe between statements, because each statement repeats its table maps.
     pub fn limit(&mut self) {
         if self.mappings.len() > MAX_MAPPINGS {
             self.mappings.clear();
@@ -130,7 +130,8 @@ async fn definition(
     if let Some(known) = schemas.get(id).filter(|it| layout.fits(it, server.is_mariadb)) {
         return Ok(Some(known.clone()));
     }
-    // The log is searched after the catalog is read, so that no change falls between the two.
+    // Read the table's current definition first and scan the binlog for DDL afterwards, so that no schema change is missed between the
+    // two steps.
     let present = Connection::open(settings).await?.definition(id).await;
     let is_trusted = settings.config.snapshot_mode == SnapshotMode::Recovery;
     let is_changed = !is_trusted && binlog::changed_since(settings, server, position).await?.contains(id);

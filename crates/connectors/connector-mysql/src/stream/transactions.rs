@@ -1,4 +1,4 @@
-//! Follows the boundaries of transactions, and knows what of one was sent before a restart. Everything here is pure.
+//! Tracks binlog transaction boundaries, and how much of a transaction was already emitted before a restart. Does no I/O.
 
 use std::mem;
 
@@ -8,9 +8,10 @@ use crate::offset::{Offset, Position, Progress};
 pub struct Transactions {
     /// The start of the open transaction, or the end of the last one.
     position: Position,
-    /// The progress of the open transaction, or of the one at `position` before the binlog reader has reached it.
+    /// How far the open transaction has been processed. After a restart, holds the stored progress of the transaction at `position` until
+    /// the binlog reader reaches it.
     progress: Progress,
-    /// The events that were read of the open transaction.
+    /// The number of binlog events read in the open transaction; `None` outside a transaction.
     events: Option<i64>,
     /// The GTID of the open transaction or the next statement.
     gtid: Option<Gtid>,
@@ -56,17 +57,18 @@ impl Transactions {
     }
 
     pub fn rotate(&mut self, file: &str, offset: u64) {
-        // A binlog request by GTID set streams from the start of a file, which can be before the stored position.
+        // Ignore a rotate event for the current file: a binlog request by GTID set streams from the file's start, which can be before the
+        // stored position.
         if !self.is_open() && self.progress.events == 0 && self.position.file != file {
             self.move_to(file, offset);
         }
     }
 
-    /// Begins a transaction, and returns whether none of it was sent before. On another server the binlog events differ, so the
-    /// transaction is sent again from its start.
+    /// Handles the start of a binlog transaction. Returns false if some of its events were already emitted before a restart. After a
+    /// switch to another server, whose binlog events differ, the whole transaction is emitted again.
     pub fn begin(&mut self, file: &str, offset: u64) -> bool {
         let start = self.gtid_offset.take().unwrap_or(offset);
-        // Debezium stores the position of BEGIN.
+        // Keep the stored progress if its position is that of the transaction's GTID event, or of its BEGIN, which Debezium stores.
         if self.position.file != file || ![start, offset].contains(&self.position.offset) {
             self.progress = Progress::default();
         }

@@ -1,4 +1,4 @@
-//! `conformance/services/mysql/run connector SERVER` runs these, one at a time.
+//! Tests that need a MySQL or MariaDB server. `conformance/services/mysql/run connector SERVER` runs them one at a time.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use headwater_connector_api::{Connector as _, SourceOffsets, SourceTask};
 use super::database::{Database, properties};
 use crate::BinlogConnector;
 
-/// A database whose snapshot, of the row 0, is complete.
+/// Creates a test database with one row (id 0) and completes the connector's snapshot, so that later changes come from the binlog.
 async fn streaming(name: &'static str) -> Database {
     let mut database = Database::create(name).await;
     database.append(0..1).await;
@@ -93,7 +93,7 @@ async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_hav
 async fn a_purged_log_stops_the_task_unless_a_snapshot_is_allowed() {
     let mut database = streaming("purged").await;
     database.run("UPDATE t SET id = 1; FLUSH BINARY LOGS").await;
-    // The server keeps a file while a replica reads it, and until its transactions are checkpointed.
+    // Repeat the purge, because the server keeps a binlog file while a replica reads it, and until its transactions are checkpointed.
     while let [_, .., [last]] = &database.connection.rows("SHOW BINARY LOGS").await.expect("files")[..] {
         database.run(&format!("FLUSH ENGINE LOGS; PURGE BINARY LOGS TO '{last}'; DO sleep(0.05)")).await;
     }
@@ -198,7 +198,7 @@ async fn snapshot_and_stream_give_the_same_values() {
 #[ignore = "needs a server"]
 async fn a_user_with_a_password_and_without_the_global_lock_can_capture() {
     let mut database = Database::create("restricted").await;
-    // Only MySQL creates a certificate by itself.
+    // Require TLS only on MySQL, which generates its own server certificate.
     let (tls, mode) = if database.is_mariadb().await { ("NONE", "disabled") } else { ("SSL", "required") };
     let user = "cdc@'127.0.0.1'";
     database
@@ -316,7 +316,7 @@ async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
 async fn a_logged_statement_from_another_database_gives_a_warning() {
     let mut database = streaming("qualified").await;
     database.run("CREATE DATABASE unqualified; USE unqualified; SET binlog_format = STATEMENT").await;
-    // InnoDB refuses to log statements under READ COMMITTED.
+    // Use REPEATABLE READ, because InnoDB rejects statement-based logging under READ COMMITTED.
     database.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await;
     database.run("INSERT INTO `qualified`.t VALUES (7); SET binlog_format = ROW; USE qualified").await;
     database.append(1..2).await;
@@ -403,7 +403,7 @@ async fn a_server_that_leaves_changes_out_of_its_log_is_refused() {
 
     let mut database = streaming("replicated").await;
     database.append(1..2).await;
-    // Only the applier runs, so the replica connects to nothing.
+    // Start only the replica's applier thread, so that it never connects to the configured source.
     let source = if database.is_mariadb().await {
         "MASTER TO MASTER_HOST"
     } else {

@@ -72,7 +72,7 @@ impl Database {
             .await
     }
 
-    /// Starts a task, and drops it after the batch that has the `count`-th change event. Returns `after` of each.
+    /// Runs a source task until it has emitted at least `count` change events, then drops it. Returns the `after` field of each event.
     pub async fn read(&mut self, settings: &[(&str, &str)], count: usize) -> Result<Vec<String>> {
         let (mut task, mut rows, started) = (self.start(settings).await?, Vec::new(), Instant::now());
         while rows.len() < count {

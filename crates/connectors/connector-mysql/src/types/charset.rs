@@ -27,7 +27,8 @@ impl Charset {
             "euckr" => "euc-kr",
             "tis620" => "tis-620",
             "macroman" => "macintosh",
-            // MySQL's `latin1` is windows-1252, and so is the encoding label `latin1`.
+            // Use all other charset names directly as encoding labels. This is right for `latin1` too: both MySQL and the label mean
+            // windows-1252.
             other => other,
         };
         Encoding::for_label(label.as_bytes()).map_or(Self::Unsupported, Self::Encoding)

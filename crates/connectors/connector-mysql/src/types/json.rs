@@ -28,7 +28,7 @@ pub fn from_text(text: &str) -> String {
 }
 
 pub fn from_binary(document: &[u8]) -> Option<String> {
-    // A required column that got no value is empty, and a query shows it as null.
+    // Treat an empty value as JSON `null`, as a query does. A NOT NULL JSON column that was given no value is empty.
     let Some((value_type, data)) = document.split_first() else { return Some("null".to_owned()) };
     let mut writer = Writer { text: String::new(), max_length: (document.len() + 8) * MAX_EXPANSION };
     writer.value(*value_type, data, 0)?;
@@ -68,7 +68,8 @@ impl Writer {
         Some(())
     }
 
-    /// The count, the size, an entry for each key and one for each value. Numbers and offsets have `width` bytes.
+    /// Writes a binary JSON object or array as text. Its header has the count, the size, the key entries and the value entries; counts
+    /// and offsets take `width` bytes.
     fn container(&mut self, is_object: bool, width: usize, data: &[u8], depth: usize) -> Option<()> {
         let mut keys = Reader::new(data);
         let count = keys.little_endian(width)? as usize;
@@ -137,7 +138,7 @@ fn opaque(column_type: u8, data: &[u8]) -> Option<String> {
             format!("\"{year:04}-{month:02}-{day:02}{time}\"")
         }
         _ => {
-            // The server breaks the lines of Base64.
+            // Wrap the Base64 text at 76 characters, as MySQL does.
             let lines = data.chunks(57).map(|line| BinaryMode::Base64.value(line.to_vec()).to_string());
             format!("\"base64:type{column_type}:{}\"", lines.collect::<Vec<_>>().join("\\n"))
         }

@@ -59,7 +59,7 @@ impl DateTime {
         self.month == 0 || self.day == 0
     }
 
-    /// `adjusts_year` is `enable.time.adjuster`.
+    /// Converts the date and time to an instant. With `adjusts_year` (`enable.time.adjuster`), two-digit years map to 1970 through 2069.
     fn instant(self, adjusts_year: bool) -> Instant {
         let year = match self.year {
             0..70 if adjusts_year => self.year + 2000,
@@ -70,7 +70,7 @@ impl DateTime {
     }
 }
 
-/// The settings that choose among representations.
+/// The connector settings that select how decimal, temporal, binary and unsigned MySQL values are represented in change events.
 #[derive(Clone, Copy, Debug)]
 pub struct Modes {
     pub decimal: DecimalMode,
@@ -212,7 +212,8 @@ impl Kind {
         }
     }
 
-    /// None if `schema`, which was built from [`Self::schema`], cannot represent the cell. A zero date is null.
+    /// Converts a cell to a Connect value; `None` if `schema`, built from [`Self::schema`], cannot represent it. A zero date becomes
+    /// null.
     pub fn value(&self, cell: &Cell<'_>, schema: &Schema) -> Option<Value> {
         Some(match (self, cell) {
             (_, Cell::Null | Cell::Timestamp(0)) => Value::Null,
@@ -267,7 +268,7 @@ impl Kind {
                     _ => BigDecimal::from(bits).into(),
                 }
             }
-            // MySQL stores an invalid ENUM value as index 0.
+            // Emit an empty string for ENUM index 0, which MySQL stores for an invalid value.
             Self::Enum { .. } if bits == 0 => "".into(),
             Self::Enum { labels, is_set: false, .. } => labels.get(bits as usize - 1)?.clone().into(),
             Self::Enum { labels, .. } => {

@@ -13,10 +13,11 @@ pub const TIME: u8 = 11;
 pub const DATETIME: u8 = 12;
 pub const DECIMAL: u8 = 246;
 
-/// The bytes for a group of up to nine digits.
+/// The packed size in bytes of a group of up to nine decimal digits.
 const GROUP_BYTES: [usize; 10] = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
 
-/// Groups of nine digits, counted from the decimal point. The first bit is the inverted sign, and a negative number has all bits inverted.
+/// Decodes a packed DECIMAL: groups of nine digits, counted from the decimal point. The first bit is the inverted sign, and a negative
+/// number has all bits inverted.
 pub fn decimal(precision: u8, scale: u8, reader: &mut Reader<'_>) -> Option<String> {
     let (whole, scale) = (usize::from(precision.checked_sub(scale)?), usize::from(scale));
     let is_negative = reader.rest().first()? & 0x80 == 0;
@@ -42,7 +43,7 @@ pub fn decimal(precision: u8, scale: u8, reader: &mut Reader<'_>) -> Option<Stri
     Some(text)
 }
 
-/// Hours, six bits each of minutes and seconds, and 24 bits of microseconds.
+/// Decodes a packed TIME to microseconds. It has the hours, six bits each of minutes and seconds, and 24 bits of microseconds.
 pub fn time_us(packed: i64) -> i64 {
     let bits = (packed.unsigned_abs() & ((1 << 46) - 1)).cast_signed();
     let seconds = (bits >> 36) * 3600 + (bits >> 30 & 63) * 60 + (bits >> 24 & 63);

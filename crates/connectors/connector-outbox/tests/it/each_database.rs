@@ -45,7 +45,7 @@ impl Outbox {
             .await;
     }
 
-    /// Each event is an aggregate's type and id, and a number as the payload.
+    /// Inserts outbox rows, each given as an aggregate type, an aggregate id and a numeric payload.
     async fn insert(&mut self, events: &[(&str, &str, u64)]) {
         let rows: Vec<String> = events
             .iter()
@@ -60,7 +60,7 @@ impl Outbox {
             .await;
     }
 
-    /// The server may need a moment to release the previous task's lock.
+    /// Starts a relay task, retrying until the database has released the previous task's lock.
     async fn start(&self, offsets: &SourceOffsets) -> Box<dyn SourceTask> {
         let deadline = Instant::now() + PATIENCE;
         loop {
@@ -171,7 +171,7 @@ async fn a_crash_after_kafkas_commit_repeats_nothing_and_a_new_table_loses_nothi
 #[tokio::test]
 async fn a_late_commit_is_sent_and_does_not_delay_others() {
     for mode in ["mark", "delete"] {
-        // SQLite has one writer at a time.
+        // Skip SQLite, which allows only one writer at a time.
         for mut outbox in Outbox::all("slow", &[("sent.rows", mode)]).await.into_iter().skip(1) {
             assert_ne!(outbox.database.dialect, Dialect::Sqlite);
             let mut slow = Outbox {

@@ -1,4 +1,5 @@
-//! The identity of each captured table at the last check. It is stored in the offset, so that a gap is found after a restart too.
+//! Tracks a fingerprint of each captured table, to detect when changes may have been missed. The fingerprints are stored in the source
+//! offset, so that detection also works across restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +9,7 @@ use super::{Fault, assess};
 use crate::catalog::TableEntry;
 use crate::setup::{Setup, SetupPhase};
 
-/// Every offset repeats the history, with 21 bytes for each table.
+/// The maximum number of tables in the stored table history. Every source offset contains the history, at 21 bytes per table.
 pub const MAX_STORED_TABLES: usize = 1024;
 
 /// The maximum number of table names remembered after their table is gone, in case it is created again.
@@ -18,7 +19,7 @@ const MAX_ABSENT_TABLES: usize = 32;
 const INTERRUPTED: u64 = 0;
 /// Stored in place of a table's identity hash if no change has been delivered since the table was created.
 const NEVER_DELIVERED: u64 = 1;
-/// Stored in place of a table's identity hash, which has 32 bits, while no captured table has the name.
+/// A sentinel stored instead of a table's 32-bit identity hash while no captured table has that name.
 const ABSENT: u64 = 1 << 32;
 
 /// Why a table's topic may lack changes.
@@ -26,11 +27,11 @@ const ABSENT: u64 = 1 << 32;
 pub enum Gap {
     /// The table's changes were not published for a time.
     Interrupted,
-    /// The new table's first changes were not published.
+    /// A newly created table was not in the publication at first, so its earliest changes may have been missed.
     Created,
     /// The table was replaced by another with the same name, which was published from its creation.
     Replaced,
-    /// The user has added an existing table.
+    /// An existing table was added to the captured tables.
     Added,
 }
 
@@ -38,12 +39,12 @@ pub enum Gap {
 pub struct History {
     /// The highest OID of any table; 0 before the first check.
     newest_table: u32,
-    /// From a hash of the name to a hash of the OIDs of the table and of what publishes it.
+    /// Maps the hash of each table's name to a hash of two OIDs: the table's, and that of the catalog row that publishes it.
     identities: BTreeMap<u64, u64>,
 }
 
 impl History {
-    /// `NEWEST_TABLE,NAME:IDENTITY,…`, all in hexadecimal.
+    /// Parses the table history from its source offset format, `NEWEST_TABLE,NAME:IDENTITY,…`, with all values in hexadecimal.
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.split(',');
         let newest_table = u32::from_str_radix(parts.next()?, 16).ok()?;
@@ -69,13 +70,14 @@ impl History {
     pub fn new_tables(&self, setup: &Setup<'_>, phase: SetupPhase) -> BTreeSet<u32> {
         let is_new = |table: &&TableEntry| match self.identities.get(&name_hash(table)) {
             Some(identity) => *identity == NEVER_DELIVERED,
-            // At task start, an unknown table need not be new: a changed setting may have selected it.
+            // Count an unknown table as new only in a periodic check: at task start, a changed setting may have selected an existing one.
             None => phase == SetupPhase::Interval,
         };
         setup.captured().filter(is_new).map(|table| table.id.oid).collect()
     }
 
-    /// Records the present state, and returns the tables that are delivered now after a gap.
+    /// Records which tables the publication now covers. Returns the tables that are replicated after a period in which their changes were
+    /// not.
     pub fn observe<'a>(&mut self, setup: &'a Setup<'_>) -> Vec<(&'a TableEntry, Gap)> {
         let Some(publication) = &setup.publication else { return Vec::new() };
         let is_managed = publication.is_managed(setup.settings);
@@ -85,8 +87,8 @@ impl History {
             let name = name_hash(table);
             let known = previous.remove(&name);
             let is_new = table.id.oid > self.newest_table;
-            // Changing a row filter or column list creates a new catalog row, which changes `since`. Disabling a filter by publishing
-            // the schema does not, so that is hashed separately.
+            // Include in the table's hash whether publishing its schema disables its row filter. Unlike editing a row filter or column
+            // list, that leaves `since`, the OID of its publication catalog row, unchanged.
             let lifted = if publication.lifts_row_filter(&table.id) { " unfiltered" } else { "" };
             let identity = match (status, known) {
                 (Ok(since), _) => {
@@ -111,7 +113,8 @@ impl History {
             };
             gaps.push((table, gap));
         }
-        // A table that was renamed or left out of the lists can return with the same identity, but its changes were skipped.
+        // Mark tables that are no longer captured as absent: a renamed or excluded table can return with the same OIDs, although its
+        // changes were skipped meanwhile.
         for (name, identity) in previous.into_iter().take(MAX_ABSENT_TABLES) {
             self.identities.insert(name, if identity > NEVER_DELIVERED { ABSENT } else { identity });
         }

@@ -1,4 +1,5 @@
-//! Whether the server delivers the changes of each captured table. `monitor` checks it at intervals, and `history` and `partitions` find the gaps.
+//! Checks that PostgreSQL replicates the changes of each captured table. The `monitor` module runs the check periodically; `history` and
+//! `partitions` detect missed changes.
 
 mod history;
 mod monitor;
@@ -29,7 +30,8 @@ enum Fault {
 }
 
 impl Fault {
-    /// Whether the fault is an error. Without an include list, the publication selects the captured tables.
+    /// Whether this reason for missing a table's changes is an error. Without a table include list, an unpublished table is not one,
+    /// because the publication then defines what is captured.
     fn is_error(self, settings: &Settings) -> bool {
         match self {
             Self::Unlogged | Self::Unpublished => {
@@ -79,7 +81,8 @@ impl Fault {
     }
 }
 
-/// Each captured table that has a topic of its own, with [`Delivery::since`](crate::publication::Delivery::since) or its fault.
+/// Checks whether the publication delivers the changes of each captured table that has its own topic. Returns
+/// [`Delivery::since`](crate::publication::Delivery::since) if it does, and otherwise the reason why not.
 fn assess<'a>(setup: &'a Setup<'_>, publication: &Publication) -> Vec<(&'a TableEntry, Result<u32, Fault>)> {
     let with_partitions: BTreeSet<_> = setup.tables.iter().flat_map(|table| &table.ancestors).collect();
     let with_captured_partitions: BTreeSet<_> = setup.captured().flat_map(|table| &table.ancestors).collect();
@@ -104,7 +107,8 @@ fn assess<'a>(setup: &'a Setup<'_>, publication: &Publication) -> Vec<(&'a Table
     tables.map(|table| (table, status(table))).collect()
 }
 
-/// `publication` is the present one, or the one that a start would leave.
+/// The errors and warnings for captured tables whose changes `publication` does not deliver. It is the current publication, or the one
+/// planned for the task's start.
 pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
     const SETTING: &str = "publication.name";
     let mut faults: BTreeMap<Fault, Vec<&TableEntry>> = BTreeMap::new();

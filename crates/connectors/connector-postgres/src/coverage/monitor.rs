@@ -16,8 +16,8 @@ use crate::setup::{Setup, SetupPhase};
 const HISTORY: &str = "headwater_tables";
 const PARTITIONS: &str = "headwater_partitions";
 
-/// The result of a check that changed the table history. The history and the snapshot requests must be stored in one source offset
-/// before the task may fail.
+/// The snapshots to start and the error to raise after a check found that the captured tables have changed. The tables' new state and the
+/// snapshot requests must be stored in one source offset before the task fails.
 #[derive(Default)]
 pub struct Outcome {
     pub snapshots: Vec<SnapshotRequest>,
@@ -34,7 +34,7 @@ pub struct Monitor {
 }
 
 impl Monitor {
-    /// `continued` is the offset from which the task continues, if it does.
+    /// Creates the publication monitor. `continued` is the source offset from which the task resumes, if any.
     pub fn new(settings: &Settings, continued: Option<&Fields>) -> Self {
         let text = |name| continued.and_then(|offset| offset.text(name));
         Self {
@@ -51,8 +51,8 @@ impl Monitor {
         texts.fold(offset, |offset, (name, text)| offset.with(name, text))
     }
 
-    /// Prepares the publication for a task that does not resume a stream. Gaps since an interrupted snapshot are handled when the
-    /// stream starts.
+    /// Sets up the PostgreSQL publication for a task that has no stream position to resume. Changes that the publication missed since an
+    /// interrupted snapshot are handled when streaming starts.
     pub async fn prepare(&mut self, session: &mut Session) -> Result<()> {
         let Session { settings, catalog, context, .. } = session;
         let mut setup = Setup::read(catalog, settings).await?;
@@ -95,7 +95,7 @@ impl Monitor {
         let mut outcome = fill(gaps, session).await?;
         fill_partitions(changes, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
-        // A fault that remains is reported again after a restart, but a gap is not.
+        // Prefer the error about missed changes: unlike a persistent publication fault, it is not reported again after a restart.
         self.pending = Some(Outcome { failure: outcome.failure.or(result.err()), ..outcome });
         Ok(())
     }
@@ -156,7 +156,7 @@ async fn fill_partitions(
             ));
             continue;
         }
-        // With the partition's bounds as the condition, the server scans no other partition of a range or list.
+        // Use the table partition's bounds as the snapshot condition, so that the server prunes the other range or list partitions.
         let bounds = session
             .catalog
             .connection

@@ -1,4 +1,5 @@
-//! The partitions of captured tables at the last check. ATTACH, DETACH and DROP add or remove rows without a change in the log.
+//! Tracks the partitions of captured PostgreSQL tables between checks, because attaching, detaching or dropping a partition adds or
+//! removes rows without change events.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,16 +10,16 @@ use crate::catalog::{Catalog, TableId};
 use crate::setup::Setup;
 use crate::wire::Row;
 
-/// Every offset repeats the partitions, with 9 bytes for each.
+/// The maximum number of table partitions to store. Every source offset contains them, at 9 bytes each.
 pub const MAX_STORED_PARTITIONS: usize = 4096;
 
-/// The `xmin` in `pg_inherits` changes if a partition is detached and attached again. PARTITION OF writes the system columns and the
-/// user's columns in one command, whereas ATTACH updates the user's columns later.
+/// The query for each table partition's OID, its `xmin` in `pg_inherits` (which changes if it is reattached), and whether it was created
+/// with PARTITION OF. That writes the system and user columns in one command, whereas ATTACH updates the user columns later.
 const ATTACHMENTS: &str = "SELECT inhrelid, i.xmin, EXISTS (SELECT FROM pg_attribute s JOIN pg_attribute u USING (attrelid)
       WHERE attrelid = inhrelid AND s.attname = 'ctid' AND u.attnum > 0 AND u.xmin = s.xmin AND u.cmin = s.cmin)
     FROM pg_inherits i JOIN pg_class c ON c.oid = inhrelid WHERE relkind IN ('r', 'p')";
 
-/// From the OID of each partitioned table to a hash of each of its attachments.
+/// Maps the OID of each partitioned PostgreSQL table to a set of hashes, one per attached partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Partitions(BTreeMap<u32, BTreeSet<u64>>);
 
@@ -31,7 +32,7 @@ pub struct PartitionChanges {
 }
 
 impl Partitions {
-    /// `PARENT:ATTACHMENT:ATTACHMENT,…`, all in hexadecimal.
+    /// Parses the table partitions from their source offset format, `PARENT:ATTACHMENT:ATTACHMENT,…`, with all values in hexadecimal.
     pub fn parse(text: &str) -> Option<Self> {
         let entry = |entry: &str| {
             let mut numbers = entry.split(':').map(|number| u64::from_str_radix(number, 16).ok());
@@ -55,7 +56,7 @@ impl Partitions {
             .then(|| Vec::from_iter(self.0.iter().map(entry)).join(","))
     }
 
-    /// Records the present state, and returns what has changed since the last check.
+    /// Records the current partitions of the captured PostgreSQL tables, and returns the changes since the last check.
     pub async fn observe(&mut self, setup: &Setup<'_>, catalog: &mut Catalog) -> Result<PartitionChanges> {
         let mut changes = PartitionChanges::default();
         let Some(publication) = &setup.publication else { return Ok(changes) };
@@ -86,8 +87,8 @@ impl Partitions {
         }
         for (table, topic) in topics {
             let has_own_topic = *topic == table.id;
-            // With a FOR ALL TABLES publication, a partition with its own topic was published before it was attached, so no rows are
-            // missing.
+            // Do not report missing rows for a newly attached table partition that has its own topic if the publication is FOR ALL
+            // TABLES: its changes were already published before it was attached.
             let is_complete = has_own_topic && publication.has_all_tables;
             if !table.is_partitioned && !is_complete && table.lineage().any(|id| attached.contains(&id.oid)) {
                 changes.attached.insert((topic.clone(), table.id.oid));

@@ -31,7 +31,7 @@ impl Settings {
         Ok(Self {
             common: common(&config)?,
             server: server(&config.connection, context)?,
-            // Debezium does not quote the name, so PostgreSQL folds it.
+            // Lower-case the publication name: Debezium does not quote it, so PostgreSQL folds it to lower case.
             publication: config.publication.to_ascii_lowercase(),
             schemas: Filter::new(&config.included_schemas, &config.excluded_schemas)?,
             message_prefixes: Filter::new(&config.included_messages, &config.excluded_messages)?,
@@ -69,7 +69,7 @@ impl Settings {
         self.config.flushes_lsn && self.config.flush_mode != FlushMode::Manual
     }
 
-    /// Whether the user expects the slot to move without the offset.
+    /// Whether the offset mismatch strategy accepts a replication slot that has advanced beyond the stored source offset.
     pub fn trusts_slot(&self) -> bool {
         matches!(self.config.offset_mismatch, OffsetMismatch::TrustSlot | OffsetMismatch::TrustGreaterLsn)
     }

@@ -20,7 +20,8 @@ use crate::table::{Columns, Table};
 use crate::wire::pgoutput::{Message, Relation, RowChange, RowOperation};
 use crate::wire::{Cell, Lsn};
 
-/// No more transactions than this can be committed but not yet visible: each of them holds a connection.
+/// How many recently streamed transaction ids are kept for visibility checks. No more can be committed but not yet visible, because each
+/// such transaction holds a connection.
 const RECENT_TRANSACTIONS: usize = 4096;
 
 struct CapturedRelation {
@@ -57,7 +58,7 @@ pub struct Changes {
     pub incremental: Incremental,
     /// The tables by OID; `None` for a table that is published but not captured.
     relations: HashMap<u32, Option<Arc<CapturedRelation>>>,
-    /// The last message of this transaction, whether it was sent now or before a restart.
+    /// The position of the current transaction's last replication message, whether its event was emitted in this run or before a restart.
     step: Step,
     source: Source,
     recent_xids: VecDeque<u32>,
@@ -160,7 +161,7 @@ impl Changes {
         self.source.last_commit = Some(end);
     }
 
-    /// Whether the current step has not been sent before.
+    /// Advances the position to the current replication message. Returns false if that message was already sent before a restart.
     fn advance(&mut self, message_type: &'static str) -> Result<bool> {
         let transaction = self.position.transaction.as_mut();
         let transaction = transaction
@@ -168,7 +169,8 @@ impl Changes {
         Ok(transaction.advance(self.step, message_type))
     }
 
-    /// Counts an event, and returns its block `transaction`.
+    /// Counts a change event in the current transaction, and returns the event's `transaction` metadata field; null if transaction
+    /// metadata is disabled.
     fn count(&mut self, table: &dyn std::fmt::Display) -> Value {
         let Some(transaction) = self.position.transaction.as_mut().filter(|_| self.has_metadata) else {
             return Value::Null;
@@ -181,7 +183,7 @@ impl Changes {
         let id = TableId { oid: relation.oid, schema: relation.schema.into(), name: relation.name.into() };
         let mut captured = None;
         if session.settings.captures(&id) {
-            // This transaction may be the one that created the table.
+            // Wait until the current transaction is visible before reading the catalog, because it may have created the table.
             session.catalog.await_visible(self.recent_xids.back().copied().as_slice()).await?;
             let definition = session.catalog.define_relation(id, relation).await?;
             let table = Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
@@ -253,7 +255,7 @@ impl Changes {
         }
         let superseded = self.incremental.supersede(table, old.as_deref(), new.as_deref());
         let mut missing = Vec::new();
-        // This shortens the lifetime of the cells, so that they can borrow from `missing`.
+        // Rebind the new row with a shorter lifetime, so that its cells can borrow from `missing`.
         let mut new: Option<Vec<Cell<'_>>> = new;
         if let Some(new) = new.as_mut().filter(|new| new.contains(&Cell::Unchanged)) {
             complete_from_old(new, old.as_deref());

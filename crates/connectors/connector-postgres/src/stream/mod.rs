@@ -24,7 +24,8 @@ pub struct Stream {
     confirmed: Lsn,
     /// The `complete` LSN of the last source offset that a poll returned.
     reported: Option<Lsn>,
-    /// The server has asked for a status. It does so before its timeout, and waits for a confirmation before it shuts down.
+    /// Whether PostgreSQL has requested a standby status update. It does so before the replication connection times out, and before
+    /// shutting down, when it waits for the confirmation.
     wants_reply: bool,
     status: Timer,
     idle_offsets: Timer,
@@ -106,7 +107,8 @@ impl Stream {
         }
         self.heartbeat(session, batch).await?;
         let Position { complete, .. } = self.changes.position;
-        // While only other tables or databases change, the position is stored at intervals, so that the slot can follow.
+        // Report the source offset periodically even if no captured table changes, so that the replication slot advances past changes to
+        // other tables and databases.
         let is_due = !batch.is_empty()
             || self.changes.incremental.queue.take_is_modified()
             || (self.reported != Some(complete)

@@ -1,4 +1,4 @@
-//! Finds the TOAST values that an update did not change, and that the log therefore lacks.
+//! Recovers the values of TOAST columns that an update did not change, which PostgreSQL omits from the replication stream.
 
 use headwater_connect_data::Result;
 

@@ -7,7 +7,8 @@ use super::{Kind, PgType};
 const CURRENT_TIMES: [&str; 5] =
     ["current_timestamp", "current_time", "current_date", "localtime", "localtimestamp"];
 
-/// Expressions are not evaluated: a function call gives the type's zero, and anything else its first literal.
+/// Derives a field's default from a column's DEFAULT expression without evaluating it: a function call gives the type's zero value, and
+/// anything else its first literal.
 pub fn default_value(expression: &str, pg_type: &PgType, kind: &Kind) -> Option<Value> {
     let zero = match (pg_type.declared_name.as_str(), kind) {
         ("bool" | "bit" | "varbit" | "numeric" | "float4" | "float8" | "int2" | "int4" | "int8", _) => {

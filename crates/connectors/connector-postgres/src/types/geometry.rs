@@ -79,7 +79,7 @@ impl Shape {
             Self::Segment | Self::Path => "[(0,0),(1,0)]",
             Self::Box => "(0,0),(1,1)",
             Self::Polygon => "((0,0),(1,0),(0,1))",
-            // An empty geometry collection in hexadecimal WKB.
+            // The zero value of a PostGIS type is an empty geometry collection, in hexadecimal WKB.
             Self::Geometry | Self::Geography => "010700000000000000",
             Self::Vector | Self::HalfVector => "[]",
             Self::SparseVector => "{}/0",

@@ -34,7 +34,7 @@ pub struct PgType {
     pub array_delimiter: Option<char>,
 }
 
-/// The settings that choose among representations.
+/// The settings that determine how PostgreSQL types, such as decimals, times and binary data, are represented in change events.
 #[derive(Clone, Copy, Debug)]
 pub struct Modes {
     pub decimal: DecimalMode,

@@ -66,7 +66,8 @@ impl Numeric {
         })
     }
 
-    /// Removes what `lc_monetary` adds. A separator before three digits groups them, unless the currency has three decimals.
+    /// Converts a PostgreSQL `money` string to a plain decimal, removing the `lc_monetary` formatting. A separator followed by three
+    /// digits is a thousands separator, unless the currency has three decimals.
     fn plain_money(self, text: &str) -> String {
         let digits = |part: &str| part.chars().filter(char::is_ascii_digit).collect::<String>();
         let sign = if text.contains(['-', '(']) { "-" } else { "" };

@@ -74,7 +74,7 @@ impl Temporal {
 }
 
 fn date_value(text: &str, unit: Unit) -> Option<Value> {
-    // Debezium's dates for the infinities.
+    // Map `infinity` and `-infinity` to the same dates as Debezium.
     let days = match text {
         "infinity" => days_from_civil(5_877_611, 6, 21),
         "-infinity" => days_from_civil(-5_877_611, 6, 22),
@@ -84,7 +84,7 @@ fn date_value(text: &str, unit: Unit) -> Option<Value> {
 }
 
 fn timestamp_value(text: &str, unit: Unit) -> Option<Value> {
-    // The JDBC driver's milliseconds for the infinities. In finer units they are the limits of 64 bits.
+    // Map `infinity` and `-infinity` to the JDBC driver's millisecond values, or to the `i64` limits for finer units.
     let (instant, limit) = match text {
         "infinity" => (Instant::from_ms(9_223_372_036_825_200_000), Some(i64::MAX)),
         "-infinity" => (Instant::from_ms(-9_223_372_036_832_400_000), Some(i64::MIN)),
@@ -105,7 +105,8 @@ fn parse_instant(text: &str) -> Option<Instant> {
     Some(Instant { days: days + us.div_euclid(DAY_US), us: us.rem_euclid(DAY_US) })
 }
 
-/// Three unsigned numbers of at most 32 bits, so that arithmetic on them cannot overflow.
+/// Parses three unsigned integers separated by `separator`. Each must fit 32 bits, so that date and time arithmetic on them cannot
+/// overflow.
 fn three_numbers(text: &str, separator: u8) -> Option<[i64; 3]> {
     let (mut numbers, mut index) = ([0u32; 3], 0);
     for byte in text.bytes() {
@@ -119,7 +120,7 @@ fn three_numbers(text: &str, separator: u8) -> Option<[i64; 3]> {
     (index == 2).then(|| numbers.map(i64::from))
 }
 
-/// `13:14:15[.123]`. The hours of an interval can exceed 24.
+/// Parses a time such as `13:14:15[.123]` into microseconds. The hours of an interval can exceed 24.
 fn time_of_day_us(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let [hours, minutes, seconds] = three_numbers(whole, b':')?;
@@ -135,7 +136,7 @@ fn utc_time_us(text: &str) -> Option<i64> {
     time_of_day_us(time)?.checked_add(if text.contains('-') { offset_s } else { -offset_s } * SECOND_US)
 }
 
-/// `1 year 2 mons -3 days +04:05:06.78`, in which every part is optional.
+/// Parses an interval such as `1 year 2 mons -3 days +04:05:06.78`, in which every part is optional.
 fn interval_value(text: &str, as_string: bool) -> Option<Value> {
     let ([mut years, mut months, mut days], mut us) = ([0i32; 3], 0);
     let mut words = text.split(' ');
@@ -159,7 +160,7 @@ fn interval_value(text: &str, as_string: bool) -> Option<Value> {
         let seconds = seconds.trim_end_matches('0').trim_end_matches('.');
         return Some(format!("P{years}Y{months}M{days}DT{hours}H{minutes}M{seconds}S").into());
     }
-    // Debezium's arithmetic, with its rounding.
+    // Convert the interval to microseconds with Debezium's floating-point formula, so that the rounding matches.
     let days = (f64::from(years) * 12.0 + f64::from(months)) * (365.25 / 12.0) + f64::from(days);
     let seconds = (us / SECOND_US) as f64 + (us % SECOND_US) as f64 / 1e6;
     Some(Value::Int64(

@@ -24,7 +24,8 @@ const READ_BYTES: usize = 256 << 10;
 const MAX_MESSAGE_BYTES: usize = 1 << 30;
 const OLDEST_VERSION: u32 = 12;
 
-/// These override the defaults of the role and the database. The parsers depend on the formats.
+/// The session settings of each connection, which override the role's and the database's defaults. The value parsers depend on these
+/// output formats.
 const SESSION: [(&str, &str); 10] = [
     ("client_encoding", "UTF8"),
     ("DateStyle", "ISO"),
@@ -33,7 +34,7 @@ const SESSION: [(&str, &str); 10] = [
     ("extra_float_digits", "3"),
     ("bytea_output", "hex"),
     ("standard_conforming_strings", "on"),
-    // A query that row-level security would filter fails instead, because the stream has all rows.
+    // Make a query fail if row-level security would filter it, because the replication stream has all rows.
     ("row_security", "off"),
     ("statement_timeout", "0"),
     ("idle_in_transaction_session_timeout", "0"),
@@ -66,7 +67,7 @@ impl Frame {
     }
 }
 
-/// A row of a small result.
+/// A row of a small query result, with each column as text; `None` is NULL.
 #[derive(Debug)]
 pub struct Row(Vec<Option<String>>);
 
@@ -104,7 +105,7 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// A replication connection accepts both SQL and replication commands.
+    /// Connects and authenticates. With `is_replication`, the connection accepts replication commands as well as SQL.
     pub async fn open(server: &ServerSettings, is_replication: bool) -> Result<Self> {
         let stream = open_stream(server).await?;
         let mut connection = Self { stream, input: BytesMut::new(), major_version: 0 };
@@ -283,7 +284,7 @@ impl Connection {
             frontend::terminate(output);
             Ok(())
         };
-        // A connection that has already failed needs no Terminate message.
+        // Ignore a failure to send Terminate, which a broken connection does not need.
         let _ = self.send(terminate).await;
     }
 }

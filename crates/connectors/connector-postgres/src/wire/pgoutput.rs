@@ -19,9 +19,11 @@ pub enum Message<'a> {
         name: &'a str,
         lsn: Lsn,
     },
-    /// Precedes a table's first change in a session, and the first after its definition may have changed.
+    /// A table's definition. PostgreSQL sends it before the table's first change in a session, and again whenever the definition may have
+    /// changed.
     Relation(Relation<'a>),
-    /// Names a user-defined type. The catalog has more about it.
+    /// A pgoutput message that announces a user-defined type. Its content is ignored, because the system catalog describes the type in
+    /// more detail.
     Type,
     Row(RowChange<'a>),
     Truncate {

@@ -41,7 +41,7 @@ impl<'a> Reader<'a> {
         self.array().map(u64::from_be_bytes).map(Lsn)
     }
 
-    /// Microseconds since 1970-01-01.
+    /// Reads a PostgreSQL timestamp and converts it to microseconds since 1970-01-01.
     pub fn time_us(&mut self) -> Result<i64> {
         self.array().map(|bytes| i64::from_be_bytes(bytes).saturating_add(EPOCH_US))
     }

@@ -31,7 +31,7 @@ impl Replication {
         start: Lsn,
         options: &[(&str, String)],
     ) -> Result<Self> {
-        // Replication commands have no escape string syntax.
+        // Quote option values by only doubling single quotes, because replication commands have no `E'…'` syntax.
         let option =
             |(name, value): &(&str, String)| format!("{} '{}'", identifier(name), value.replace('\'', "''"));
         let options = options.iter().map(option).collect::<Vec<_>>().join(", ");
@@ -56,7 +56,7 @@ impl Replication {
         Ok(None)
     }
 
-    /// See [`Connection::receive`].
+    /// Receives more bytes of the replication stream, and returns whether there were any. See [`Connection::receive`].
     pub async fn receive(&mut self, deadline: Option<Instant>) -> Result<bool> {
         self.0.receive(deadline).await
     }

@@ -1,4 +1,4 @@
-//! Each captured table's changes arrive, or the task says why not.
+//! Tests that the connector either delivers all changes of each captured table or reports why it cannot.
 
 use crate::database::{Database, ITEMS, field, reads, replica};
 

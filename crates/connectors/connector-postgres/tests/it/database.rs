@@ -49,7 +49,7 @@ pub async fn connect(database: &str) -> Client {
 }
 
 impl Database {
-    /// The slot has the database's name.
+    /// Creates a test database. Its connector uses a replication slot with the same name.
     pub async fn create(name: &'static str, schema: &str, settings: &[(&str, &str)]) -> Self {
         connect("postgres")
             .await
@@ -85,7 +85,7 @@ impl Database {
         self.client.query_one(&format!("SELECT ({expression})::text"), &[]).await.expect(expression).get(0)
     }
 
-    /// An expression over the slot's row.
+    /// Evaluates a SQL expression on the test slot's row in `pg_replication_slots`.
     pub async fn slot(&self, expression: &str) -> String {
         self.text(&format!("SELECT {expression} FROM pg_replication_slots WHERE slot_name = '{}'", self.name))
             .await
@@ -99,7 +99,7 @@ impl Database {
         }
     }
 
-    /// The columns `id` and `body`.
+    /// Reads a test table as a map from its `id` column to its `body` column.
     pub async fn rows(&self, table: &str) -> BTreeMap<i64, String> {
         let rows = self.client.query(&format!("SELECT id::int8, body FROM {table}"), &[]).await.expect(table);
         rows.iter().map(|row| (row.get(0), row.get(1))).collect()
@@ -175,7 +175,7 @@ impl RunningTask {
     }
 }
 
-/// A field of the envelope, such as `after.id`.
+/// The value at a dotted path, such as `after.id`, in a Debezium change event; null if it is missing.
 pub fn field<'a>(record: &'a Record, path: &str) -> &'a Value {
     path.split('.').try_fold(&record.value.value, |value, name| value.get(name)).unwrap_or(&Value::Null)
 }
@@ -184,7 +184,8 @@ pub fn id(record: &Record) -> Option<i64> {
     record.key.value.get("id")?.as_i64()
 }
 
-/// The rows that a sink has after these records. It leaves a column alone if its value is the placeholder.
+/// Replays change events into a map from row id to body, as a sink would. Debezium's unavailable-value placeholder leaves the body
+/// unchanged.
 pub fn replica(records: &[Record], table: &str) -> BTreeMap<i64, String> {
     let mut rows = BTreeMap::new();
     for record in records.iter().filter(|record| *record.topic == format!("p.public.{table}")) {
@@ -202,5 +203,5 @@ pub fn reads(records: &[Record]) -> usize {
     records.iter().filter(|record| field(record, "op").as_str() == Some("r")).count()
 }
 
-/// A body of more than 2,000 bytes is stored out of line.
+/// The DDL of the test table `items`. A `body` of more than 2,000 bytes is stored out of line (TOAST).
 pub const ITEMS: &str = "CREATE TABLE items (id int PRIMARY KEY, n int, body text); ALTER TABLE items ALTER body SET STORAGE EXTERNAL;";

@@ -1,4 +1,4 @@
-//! Rows are read with the definition that their table had, on the server that the offset belongs to.
+//! Tests that rows are decoded with the table definition of their time, and read only from the server that the stored offset belongs to.
 
 use headwater_change_events::partition;
 use headwater_connect_data::Value;

@@ -21,7 +21,7 @@ fn every_setting_of_debezium_is_obeyed_ignored_or_refused() {
         let (name, default) = line.split_once('=').unzip();
         let name = name.unwrap_or(line);
         let setting = def.setting(name).filter(|setting| setting.name != "database.*").expect(name);
-        // Debezium's default plugin is an extension that is not supported.
+        // Skip `plugin.name`, because Debezium's default decoding plugin is an unsupported extension.
         let Some(default) = default.filter(|_| name != "plugin.name") else { continue };
         assert_eq!(problems(&[(name, default)]), [""; 0], "{line}");
         if setting.support != Support::Ignored {

@@ -23,7 +23,7 @@ async fn a_change_during_the_snapshot_is_only_in_the_stream() {
 async fn an_interrupted_snapshot_continues_and_misses_no_change() {
     let schema = format!("CREATE TABLE first (id int PRIMARY KEY); INSERT INTO first VALUES (1); {ITEMS}");
     let mut database = Database::create("interrupted", &schema, &[]).await;
-    // The aborted rows leave room in the first page.
+    // Roll back an insert and vacuum the table, to leave free space in its first page.
     for statement in
         ["BEGIN; INSERT INTO items SELECT generate_series(1, 50); ROLLBACK", ROWS, "VACUUM items"]
     {
@@ -31,7 +31,8 @@ async fn an_interrupted_snapshot_continues_and_misses_no_change() {
     }
     let mut records = database.start().await.read(&mut database, 1000).await;
     database.sql("DELETE FROM items WHERE id = 600").await;
-    // The update moves an unread row to a page that was already read, and its change event lacks the TOAST value.
+    // Update a row that the snapshot has not read yet. This moves it to a page that was already read, and its change event lacks the
+    // TOAST value.
     connect("interrupted")
         .await
         .batch_execute("UPDATE items SET n = 1 WHERE id = 3000")
@@ -41,7 +42,7 @@ async fn an_interrupted_snapshot_continues_and_misses_no_change() {
     records.extend(database.start().await.read(&mut database, 1).await);
     records.extend(database.start().await.catch_up(&mut database).await);
     assert_eq!(replica(&records, "items"), database.rows("items").await);
-    // Each later attempt can read the updated row.
+    // Allow one or two duplicates, because each resumed snapshot attempt can read the updated row.
     assert!((4001..=4002).contains(&reads(&records)), "{}", reads(&records));
 }
 
@@ -95,7 +96,7 @@ async fn an_incremental_snapshot_never_goes_back_in_time_and_continues_after_a_r
     drop(task);
     let mut task = database.start().await;
     for round in 1.. {
-        // Each of these commits before a chunk is read, and is streamed after that.
+        // Each round's changes commit before an incremental snapshot chunk is read, but are streamed after it.
         database
             .sql(&format!(
                 "UPDATE items SET n = {round} WHERE id % 100 = 0; DELETE FROM items WHERE id % 100 = {round}"

@@ -120,7 +120,7 @@ fn compress(codec: Codec, data: &[u8]) -> io::Result<Vec<u8>> {
 }
 
 fn decompress(codec_name: &[u8], block: &[u8]) -> io::Result<Vec<u8>> {
-    /// Snappy's densest element is a copy of 64 bytes, encoded in 3.
+    /// An upper bound on Snappy's compression ratio, used to validate a block's declared size. At best, Snappy encodes 64 bytes in 3.
     const MAX_SNAPPY_RATIO: usize = 22;
     let read = |decoder: &mut dyn Read| {
         let mut data = Vec::new();

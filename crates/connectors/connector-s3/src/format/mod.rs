@@ -1,6 +1,6 @@
 //! File formats. A file has the values, the keys or the headers of records with one schema.
 //!
-//! Nulls are never replaced by defaults, so that the source restores the same values.
+//! The sink never replaces nulls with schema defaults, so that the S3 source connector restores the original values.
 
 mod avro;
 mod json;

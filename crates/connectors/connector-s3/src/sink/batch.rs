@@ -11,10 +11,10 @@ use crate::{headers, key};
 
 /// The memory overhead of a buffered file: its object key, and its entry in the commit.
 const FILE_BYTES: usize = 512;
-/// A record's timestamp and its place in the order.
+/// The memory overhead of a buffered record: its timestamp, and its entry in the record order.
 const RECORD_BYTES: usize = size_of::<i64>() + size_of::<(usize, usize)>();
 
-/// The schema and value of each [`Part`] that is written.
+/// The schema and data of each [`Part`] of a record (value, key and headers); `None` for a part that is not written to S3.
 type Parts<'a> = [Option<(Option<&'a Schema>, &'a Value)>; 3];
 
 pub(super) struct OpenFile {

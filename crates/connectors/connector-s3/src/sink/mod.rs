@@ -16,7 +16,7 @@ use crate::bucket::{Bucket, PATH_STYLE_ALIAS};
 use settings::{Settings, SinkConfig};
 use task::Task;
 
-/// Confluent's `S3SinkConnector`.
+/// A sink connector that writes topics to S3, compatible with Confluent's `S3SinkConnector`.
 pub struct S3Sink;
 
 #[async_trait]
@@ -38,7 +38,7 @@ impl Connector for S3Sink {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker itself reports settings that fail `ConfigDef` validation.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
         let Ok(config) = SinkConfig::declaration().parse(properties) else { return Vec::new() };
         [config.bucket.validate(context).err(), Settings::new(&config).err()].into_iter().flatten().collect()
     }

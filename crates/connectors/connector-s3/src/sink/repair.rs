@@ -1,7 +1,7 @@
 //! Encodes the files of a commit again, from replayed records, if the store has lost the parts of their uploads.
 //!
-//! MinIO deletes the metadata of the parts before it publishes the object, so an interrupted completion can leave an upload that never
-//! completes. The commit says which record belongs to which file, so the result does not depend on the clock.
+//! MinIO deletes a multipart upload's part metadata before it publishes the object, so an interrupted upload may be impossible to
+//! complete. The sink's commit file maps each record to its object, so the rebuilt objects do not depend on the current time.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub(super) struct Repair {
     pub commit: Commit,
     /// The keys of the files to write.
     pub keys: Vec<String>,
-    /// The file set and the timestamp of each record that is still expected.
+    /// For each record of the commit that has yet to be replayed: the index of its file set, and its timestamp.
     expected: std::vec::IntoIter<(usize, i64)>,
     /// A batch for each file set that contains an object to repair.
     batches: BTreeMap<usize, Batch>,
@@ -40,17 +40,19 @@ impl Repair {
         self.expected.len() == 0
     }
 
-    /// Takes the next record of the commit. False if it cannot be the one that was written.
+    /// Adds the next replayed record of the commit under repair. Returns false if it does not match the record that was originally
+    /// written.
     pub fn add(&mut self, settings: &Settings, record: &SinkRecord) -> bool {
         self.expected.next().is_some_and(|(set, timestamp)| {
-            // Pass a constant time, so that the partitioner keeps a file set's records in one directory. That directory's name is not
-            // used.
+            // Pass 0 as the current time, so that a time-based partitioner does not split the rebuilt files across directories. The
+            // directory name is unused, because the files keep their committed object keys.
             timestamp == record.record.timestamp_ms.unwrap_or(-1)
                 && self.batches.get_mut(&set).is_none_or(|batch| batch.add(settings, record, 0).is_ok())
         })
     }
 
-    /// The files to write, under their committed keys. `None` if changed settings give other files.
+    /// Returns the rebuilt files to upload, under the S3 object keys of the original commit. `None` if the connector's settings have
+    /// changed so that the records no longer produce the same files.
     pub fn take_files(&mut self) -> Option<Vec<OpenFileSet>> {
         let mut sets = Vec::new();
         for (index, batch) in std::mem::take(&mut self.batches) {

@@ -1,5 +1,5 @@
-//! Checks that a record before the end of the commit log is in a commit. An offset alone does not show that: the sink may have started
-//! after it, or its consumer may have been moved past it.
+//! Verifies that a consumed record below the last S3 commit's end offset was really written to S3. Its offset alone does not prove that:
+//! the sink may have started at a later offset, or its consumer may have been moved past it.
 
 use std::collections::HashMap;
 
@@ -16,12 +16,13 @@ pub(super) struct ReplayCheck {
     next_offset: i64,
     /// The end offset of the commit that is being checked.
     end_offset: i64,
-    /// How many records of the current commit have each timestamp and have not been replayed.
+    /// By timestamp, the number of records in the current S3 commit that the consumer has not yet redelivered.
     timestamps: HashMap<i64, usize>,
 }
 
 impl ReplayCheck {
-    /// Checks that a replayed record is in a commit. Call it for each replayed record that the sink would otherwise write.
+    /// Verifies that a redelivered record is already stored in an S3 commit. Call it for each redelivered record that the sink would
+    /// otherwise write.
     pub async fn check(&mut self, bucket: &Bucket, log: &CommitLog, record: &SinkRecord) -> Result<()> {
         let offset = record.offset;
         if offset < self.next_offset {
@@ -31,7 +32,7 @@ impl ReplayCheck {
         if offset >= self.end_offset {
             self.load(bucket, log, offset).await?;
         }
-        // A record that was stored without a timestamp matches any.
+        // A record that was stored without a timestamp matches a replayed record with any timestamp.
         let is_stored = |timestamp: &i64| self.timestamps.get(timestamp).is_some_and(|count| *count > 0);
         let timestamp = record.record.timestamp_ms.filter(is_stored).unwrap_or(-1);
         let Some(count @ 1..) = self.timestamps.get_mut(&timestamp) else {
@@ -45,7 +46,7 @@ impl ReplayCheck {
         Ok(())
     }
 
-    /// Reads the commit that covers `offset`, if there is one.
+    /// Loads the end offset and record timestamps of the commit in the S3 bucket that covers `offset`, if there is one.
     async fn load(&mut self, bucket: &Bucket, log: &CommitLog, offset: i64) -> Result<()> {
         self.timestamps.clear();
         if self.later_starts.first().is_none_or(|newest| *newest <= offset) {

@@ -17,7 +17,7 @@ struct PartitionState {
     writer: Writer,
     batch: Batch,
     consumed: ConsumerProgress,
-    /// The extracted time of the batch's first record.
+    /// The timestamp that the timestamp extractor returned for the first record of the buffered batch.
     first_time_ms: Option<i64>,
     /// When the batch is committed at the latest, by the wall clock.
     deadline_ms: Option<i64>,
@@ -49,7 +49,8 @@ impl Task {
 
     /// Whether the record is in the bucket already.
     async fn is_replayed(&mut self, record: &SinkRecord) -> Result<bool> {
-        // Offsets go back if the topic was recreated or truncated. The buffer has the only copy of the old records.
+        // Commit the buffer if offsets go backward: the topic was recreated or truncated, so the buffer has the only copy of the old
+        // records.
         let next_offset = self.partitions.get(&record.partition).and_then(|state| state.consumed.next_offset);
         if Some(record.offset) < next_offset {
             self.commit(&record.partition).await?;
@@ -84,7 +85,7 @@ impl Task {
     /// Buffers a record. The inner error means that the record itself is invalid.
     async fn buffer(&mut self, record: &SinkRecord, now_ms: i64) -> Result<Result<()>> {
         let interval_ms = self.settings.rotate_interval_ms;
-        // A record without a time, such as a tombstone, does not rotate.
+        // A record from which no timestamp can be extracted, such as a tombstone, does not trigger time-based file rotation.
         let time_ms = interval_ms.and_then(|_| self.settings.partitioner.time_ms(record, now_ms).ok());
         let first_time_ms = self.partitions[&record.partition].first_time_ms;
         if time_ms
@@ -164,8 +165,8 @@ impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
         let now_ms = jiff::Timestamp::now().as_millisecond();
         self.commit_overdue(now_ms).await?;
-        // Validate replayed records again in a scratch batch, because an S3 commit can be written before the dead letters of its offset
-        // range.
+        // Validate records that S3 has already committed by adding them to a throwaway batch, so that invalid ones are reported again.
+        // Their dead letters may not have been written before that commit.
         let mut discarded = Batch::default();
         for (index, record) in records.iter().enumerate() {
             let outcome = if self.is_replayed(record).await? {
@@ -198,7 +199,8 @@ impl SinkTask for Task {
     }
 }
 
-/// `rotate.interval.ms` also limits the age of a batch, because a quiet topic has no record that would end it.
+/// The wall-clock deadline for committing a new batch. Besides the rotation schedule, `rotate.interval.ms` applies too, because an idle
+/// topic has no record that would end the batch.
 fn deadline_ms(settings: &Settings, now_ms: i64) -> Option<i64> {
     let aged = settings.rotate_interval_ms.map(|interval| now_ms.saturating_add(interval));
     let scheduled = settings

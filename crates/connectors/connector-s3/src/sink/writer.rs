@@ -57,9 +57,10 @@ impl Writer {
         self.last.as_ref().map(|last| last.end_offset)
     }
 
-    /// Reads the last commit and completes its uploads, which its task may not have done. `next_offset` is the consumer's position.
+    /// Reads the partition's last commit from S3 and completes any uploads that the previous task left unfinished. `next_offset` is the
+    /// consumer's position.
     pub async fn recover(&mut self, bucket: &Bucket, settings: &Settings, next_offset: i64) -> Result<()> {
-        // Another task may have done the repair meanwhile.
+        // Discard a file repair that has not begun and reread the last commit, because another task may have repaired it meanwhile.
         if self.repair.take_if(|repair| !repair.has_begun()).is_some() {
             self.last = None;
         }
@@ -79,7 +80,8 @@ impl Writer {
         })?;
         let IncompleteFiles { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         self.last = Some((&commit).into());
-        // Ignore missing files if the consumer is past the commit: they were visible by then, and the user may have moved them since.
+        // Check for missing files only if the consumer is still before the end of this S3 commit. Otherwise the files were already
+        // published, and the user may have moved them.
         if next_offset < commit.end_offset {
             if let Some(file) = missing.first() {
                 return Err(self.missing_file(&commit, file));
@@ -89,13 +91,13 @@ impl Writer {
         Ok(())
     }
 
-    /// The offset from which records are needed for a repair.
+    /// The offset from which the partition must be consumed again to rewrite the files of an incomplete commit, if there is one.
     pub fn repair_offset(&self) -> Option<i64> {
         self.repair.as_ref().map(|repair| repair.commit.start_offset)
     }
 
-    /// Handles a replayed record, which must be in a committed file. After the last record that a pending repair needs, writes the
-    /// repaired files.
+    /// Handles a record that is delivered again after it was committed to S3. If it belongs to files that need repair, collects it and
+    /// uploads the files after their last record. Otherwise checks that it is in a committed file.
     pub async fn replay(&mut self, bucket: &Bucket, settings: &Settings, record: &SinkRecord) -> Result<()> {
         let Some(mut repair) = self.repair.take_if(|repair| record.offset >= repair.commit.start_offset)
         else {
@@ -124,7 +126,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Whether the record precedes the end of the last commit. An error if it has such an offset but cannot be the record that was written.
+    /// Whether the record is already in S3, because its offset is below the end of the last commit. Fails if that offset was reused after
+    /// the topic was recreated or truncated.
     pub fn has_written(&self, record: &SinkRecord, topic_id: Option<&str>) -> Result<bool> {
         let Some(last) = self.last.as_ref().filter(|last| record.offset < last.end_offset) else {
             return self.repair.as_ref().map_or(Ok(false), |repair| Err(self.cannot_repair(repair)));
@@ -215,7 +218,7 @@ impl Writer {
         )))
     }
 
-    /// Creates the commit object. This is the commit point, which determines whether the files become visible.
+    /// Writes the commit's JSON object to S3. This is the commit point: the uploaded files are made visible only if it succeeds.
     async fn append(&self, bucket: &Bucket, commit: &Commit, is_conditional: bool) -> Result<()> {
         let key = self.log.key(commit.start_offset);
         let bytes = serde_json::to_vec(commit).expect("a commit has only JSON's types");
@@ -223,14 +226,14 @@ impl Writer {
             return Ok(());
         }
         match self.log.read(bucket, commit.start_offset).await? {
-            // The first attempt succeeded, and its response was lost.
+            // The existing commit object is this task's own: an earlier attempt succeeded, but its response was lost.
             Some(stored) if stored.uploads().eq(commit.uploads()) => return Ok(()),
             Some(_) => {
                 for upload in commit.uploads() {
                     bucket.abort(upload).await;
                 }
             }
-            // The concurrent write may be an earlier attempt of this one, so the uploads must stay.
+            // Do not abort the uploads, because the conflicting write may be this task's own earlier attempt to create the commit object.
             None => {}
         }
         Err(ConnectError::retriable(format!("Another task has written the commit {key}")))

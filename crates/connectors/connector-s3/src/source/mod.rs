@@ -31,7 +31,7 @@ impl Connector for S3Source {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker itself reports settings that fail `ConfigDef` validation.
+        // Report nothing for settings that fail `ConfigDef` validation, because the worker reports those.
         let Ok(config) = SourceConfig::declaration().parse(properties) else { return Vec::new() };
         config.bucket.validate(context).err().into_iter().collect()
     }

@@ -19,12 +19,13 @@ struct OpenFile {
     decoder: Decoder,
 }
 
-/// Holds all files of the commit, which fitted into the sink's memory budget. Errors are data errors.
+/// Reads the records of one S3 commit. It holds all of the commit's files, which fitted into the sink's memory budget. All its errors are
+/// data errors.
 pub(super) struct Records {
     partition: Partition,
     file_sets: Vec<[Option<OpenFile>; 3]>,
     runs: vec::IntoIter<(usize, usize)>,
-    /// What remains of the current run.
+    /// The index of the file set that is being read, and the number of consecutive records still to take from it.
     run: (usize, usize),
     timestamp_deltas: vec::IntoIter<i64>,
     timestamp: i64,

@@ -39,7 +39,7 @@ settings! {
         .refuse(&["topic.regex.list", "value.schema"], RESTORES_ONLY);
         .define(long("file.discovery.starting.timestamp").default(0).refused("set the offsets instead"));
         .define(boolean("file.metadata.headers.enable").default(false).refused(RESTORES_ONLY));
-        // The commits say which files exist, and their formats.
+        // Ignore the format and partitioner settings, because the sink's commit objects list the files and their formats.
         .ignore(&["format.*", "partitioner.class", "partition.field.name", "path.format", "csv.*"]);
         .ignore(&["record.batch.max.size", "task.batch.size", "schema.cache.size", "bucket.*"]);
     }

@@ -1,4 +1,5 @@
-//! The source's task. Its offset in a partition is a commit's start offset, and the number of its records that were restored.
+//! The S3 source task. Its source offset for a partition is the start offset of a sink commit, with the number of that commit's records
+//! already restored.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -21,7 +22,7 @@ const MAX_POLL_WAIT: Duration = Duration::from_millis(500);
 /// A partition's commits that are still to be restored.
 struct Backlog {
     log: CommitLog,
-    /// The start offsets of the commits, newest first; never empty.
+    /// The start offsets of the S3 sink commits that remain to be restored, newest first; never empty.
     starts: Vec<i64>,
 }
 
@@ -103,7 +104,7 @@ impl Task {
         Some((offset.integer("commit")?, offset.integer("records").unwrap_or(0)))
     }
 
-    /// Opens the next commit of a partition, unless its files are not visible yet.
+    /// Opens the S3 files of a partition's next sink commit for reading, unless they are not visible in the bucket yet.
     async fn open_next(&mut self, mut backlog: Backlog) -> Result<()> {
         let start_offset = backlog.starts.pop().expect("a backlog is not empty");
         let restored = match self.position(&backlog.log.partition) {
@@ -137,7 +138,8 @@ impl Task {
             log.read(&self.bucket, start_offset).await?.ok_or_else(|| missing(log.key(start_offset)))?;
         let files = match records::download(&self.bucket, &commit).await? {
             Ok(files) => files,
-            // The sink completes the uploads of its last commit now, or when it restarts.
+            // Retry later if a file of the newest commit is missing: the sink is still completing the uploads, or will do so when it
+            // restarts.
             Err(_) if later.is_empty() => return Ok(None),
             Err(key) => return Err(missing(key)),
         };

@@ -123,7 +123,7 @@ async fn a_missing_file_is_rewritten_on_request_and_a_replaced_file_is_not() {
     assert_eq!(mock.stored_ids(), Vec::from_iter(0..7));
 }
 
-/// The file of the odd ids from 4 to 8 is committed, and its upload has no parts.
+/// Returns a mock S3 in which the sink has committed a file (the odd ids among records 4 to 8) whose multipart upload has lost its parts.
 async fn with_lost_parts(settings: Settings<'_>) -> Mock {
     let mock = Mock::start().await;
     mock.write(settings, &items(0..4)).await.unwrap();

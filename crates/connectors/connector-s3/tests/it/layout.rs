@@ -15,7 +15,7 @@ const HOURLY: (&str, &str) =
 #[tokio::test]
 async fn keys_have_confluents_layout() {
     let mock = Mock::start().await;
-    // This timestamp is in a week of 2025, and on the next day in Tokyo.
+    // This timestamp of 2024 falls in the first week of 2025, and on the next day in Tokyo's time zone.
     let mut record = grouped(0, "2024-12-30T22:40:00Z");
     record.timestamp_ms = Some(1_735_598_400_000);
     let quarters = [TIME_BASED, ("path.format", "'Y'=YYYY/MM-dd/HHmm/"), ("partition.duration.ms", "900000")];

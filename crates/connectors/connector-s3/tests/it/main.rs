@@ -18,7 +18,7 @@ use headwater_connector_api::{
 use headwater_connector_s3::{S3Sink, S3Source};
 use mock::Mock;
 
-/// Loading the system's CAs for each task would take most of the tests' time.
+/// A trust store with a single CA. Loading the system's CAs for each task would take most of the tests' time.
 const ONE_CA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/broker/testdata/tls/authority.pem");
 const JSON: &str = "io.confluent.connect.s3.format.json.JsonFormat";
 const AVRO: &str = "io.confluent.connect.s3.format.avro.AvroFormat";
@@ -40,7 +40,7 @@ fn grouped(id: i64, group: impl Into<Value>) -> Record {
     Record { timestamp_ms: Some(1000 + id), ..record }
 }
 
-/// Records whose offsets are their ids, in two groups.
+/// Builds sink records whose offsets equal their ids, and whose group field is `id % 2`.
 fn items(ids: Range<i64>) -> Vec<SinkRecord> {
     consumed(ids.start, ids.map(|id| grouped(id, id % 2)))
 }
@@ -55,7 +55,7 @@ fn id_of(record: &Record) -> i64 {
     record.value.value.get("id").and_then(Value::as_i64).unwrap()
 }
 
-/// Puts and flushes, and returns the bad records.
+/// Writes records to the sink task and flushes it. Returns the index and error message of each rejected record.
 async fn write(task: &mut dyn SinkTask, records: &[SinkRecord]) -> Result<Vec<(usize, String)>> {
     let mut bad = BadRecords::new(true);
     task.put(records, &mut bad).await?;
@@ -88,7 +88,7 @@ impl Mock {
         write(&mut *S3Sink.start(&self.properties(settings), context()).await?, records).await
     }
 
-    /// What the source finds after `offsets` in one listing.
+    /// Runs the S3 source connector from `offsets`, and returns the records that it finds in one listing of the bucket.
     async fn restore(&self, settings: Settings<'_>, offsets: &SourceOffsets) -> Result<Vec<Record>> {
         let (context, mut records) = (context(), Vec::new());
         let mut task = S3Source.start(&self.properties(settings), offsets, context.clone()).await?;

@@ -15,7 +15,7 @@ pub enum Fault {
     Outage,
     /// This request takes effect and fails; all later ones fail.
     OutageAfterEffect,
-    /// This request takes effect and fails.
+    /// The mock executes the request, but the client gets an error, as if the response were lost.
     LostResponse,
 }
 
@@ -23,9 +23,10 @@ pub enum Fault {
 pub struct State {
     pub objects: BTreeMap<String, Vec<u8>>,
     pub uploads: BTreeMap<String, Vec<u8>>,
-    /// Of the requests that started uploads.
+    /// The headers of the requests that started multipart uploads.
     pub upload_headers: Vec<HeaderMap>,
-    /// The next completion of a key with this text loses the upload's parts, as an interrupted one can on MinIO.
+    /// Fault injection: the next attempt to complete a multipart upload whose object key contains this text loses the uploaded parts, as
+    /// an interrupted completion can on MinIO.
     pub loses_parts_of: Option<&'static str>,
     pub without_parts: BTreeSet<String>,
     pub requests: usize,
@@ -103,7 +104,7 @@ impl State {
                 return error(400, "InvalidRequest");
             }
             ("PUT", Some(id)) => {
-                // No file of these tests has a second part.
+                // Store only one part per multipart upload, because no file in these tests has more.
                 self.uploads.insert(id.clone(), body.to_vec());
                 String::new()
             }

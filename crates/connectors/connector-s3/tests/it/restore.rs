@@ -81,7 +81,7 @@ async fn tasks_share_the_partitions_and_settings_select_topics_and_sinks() {
     assert_eq!(ids(&mock.restore(&[("sink.name", "other")], &none).await.unwrap()), [0]);
 }
 
-/// Version 1 of the format must stay readable.
+/// Commit files that the S3 sink wrote in format version 1 must stay readable.
 #[tokio::test]
 async fn a_commit_of_version_1_is_restored_and_continued() {
     let mock = Mock::start().await;

@@ -13,13 +13,13 @@ use headwater_connect_data::{
 use headwater_connector_api::Plugin;
 use headwater_connector_table::CONNECTORS;
 
-// The worker does not export the settings that all connectors share, and the REST API omits their validators.
+// Include the source of the common connector settings directly: the worker does not export them, and the REST API omits their validators.
 #[path = "../../../../services/connect/src/config/common.rs"]
 mod common;
 
 const RELEASES: &[&str] = &["ec0ba18"];
 
-/// A custom validator is recorded as those of these values that it accepts.
+/// Sample setting values. A custom validator is recorded as the subset of them that it accepts.
 const SAMPLES: &[&str] = &[
     "",
     "-1",
@@ -97,7 +97,7 @@ fn record(definitions: &BTreeMap<String, ConfigDef>) -> String {
     Vec::from_iter(sections).join("\n")
 }
 
-/// Whether every configuration that the released row accepts keeps working.
+/// Whether a setting's current definition accepts every configuration that its released definition accepts.
 fn is_compatible(released: &str, current: &str) -> bool {
     let (definition, accepted) = released.rsplit_once('\t').unwrap();
     let Some((current_definition, now_accepted)) = current.rsplit_once('\t') else { return false };

@@ -21,7 +21,7 @@ pub trait Transport: AsyncRead + AsyncWrite + Unpin + Send + Sync {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send + Sync> Transport for T {}
 
-/// A connection on which the StartupMessage comes next.
+/// An open transport to a PostgreSQL server, ready for the StartupMessage.
 pub type Stream = Box<dyn Transport>;
 
 /// Connects and negotiates TLS as the settings require, for a caller that speaks the protocol itself.
@@ -55,7 +55,7 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
         return Err(Error::fatal("no database user is configured"));
     }
     let mut config = Config::new();
-    // The stream is already encrypted.
+    // Disable the driver's own TLS, because `stream_to` negotiates it.
     config.ssl_mode(SslMode::Disable).user(&settings.user).application_name(&settings.application_name);
     if !settings.database.is_empty() {
         config.dbname(&settings.database);
@@ -67,7 +67,7 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
         config.options(options);
     }
     let (client, connection) = config.connect_raw(stream_to(address, settings).await?, NoTls).await?;
-    // If the connection fails, the client's next call reports it.
+    // Drive the connection in a detached task. If it fails, the client's next call reports the error.
     tokio::spawn(connection);
     if let Some(path) = &settings.search_path {
         let path = Dialect::Postgres.literal(&path.as_str().into());

@@ -49,7 +49,7 @@ impl Session {
         let parameters: Vec<TextFormat<'_>> = parameters.iter().copied().map(TextFormat).collect();
         let result = self.client.execute_raw(&statement, parameters).await;
         if result.is_err() {
-            // The types of a statement's parameters are fixed, and a column's type may have changed.
+            // Drop the prepared statements after an error: their parameter types are fixed, and a column's type may have changed.
             self.statements.clear();
         }
         Ok(result?)
@@ -74,7 +74,8 @@ fn column_type(declared: &Type, modifier: i32) -> ColumnType {
         Type::INT8 | Type::OID => ColumnType::Integer(64),
         Type::FLOAT4 => ColumnType::Float(32),
         Type::FLOAT8 => ColumnType::Float(64),
-        // After subtracting 4, the precision is in the upper half and the scale in the lowest 11 bits, with a sign.
+        // Decode the `numeric` type modifier: after subtracting 4, the upper 16 bits are the precision and the lowest 11 bits the signed
+        // scale.
         Type::NUMERIC => ColumnType::Decimal((modifier >= 4).then(|| {
             let bits = modifier - 4;
             ((bits >> 16) as u16, (((bits & 0x7ff) ^ 1024) - 1024) as i16)

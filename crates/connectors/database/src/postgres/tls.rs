@@ -16,7 +16,7 @@ use super::Stream;
 use crate::settings::{read_limited, read_tls_file};
 use crate::{Error, Password, Result, TlsMode, TlsSettings};
 
-/// The length 8 and the code 80877103.
+/// PostgreSQL's SSLRequest message: the length 8 and the request code 80877103.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
 
 pub(super) async fn negotiate(mut socket: TcpStream, host: &str, settings: &TlsSettings) -> Result<Stream> {
@@ -24,7 +24,7 @@ pub(super) async fn negotiate(mut socket: TcpStream, host: &str, settings: &TlsS
         return Ok(Box::new(socket));
     }
     socket.write_all(&SSL_REQUEST).await?;
-    // Exactly one byte: nothing that arrived before the handshake may be taken for encrypted data.
+    // Read exactly one response byte, so that plaintext received before the TLS handshake cannot be mistaken for encrypted data.
     match socket.read_u8().await? {
         b'S' => {}
         b'N' if settings.mode == TlsMode::Prefer => return Ok(Box::new(socket)),
@@ -70,7 +70,7 @@ fn identity(settings: &TlsSettings) -> Result<Option<Identity>> {
     let is_pem = key.windows(10).any(|window| window == b"-----BEGIN");
     let identity = match &settings.certificate {
         Some(chain) if is_pem => Identity::pem(&read_tls_file(chain)?, &key, password),
-        // The JDBC driver requires keys in DER.
+        // Convert a DER private key, the format that PostgreSQL's JDBC driver requires, to PEM.
         Some(chain) => {
             let label = if password.is_some() { "ENCRYPTED PRIVATE KEY" } else { "PRIVATE KEY" };
             let body = base64::engine::general_purpose::STANDARD.encode(&key);

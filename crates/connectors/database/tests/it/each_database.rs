@@ -94,7 +94,8 @@ async fn tls_and_passwords() {
             (by_address, "sslmode=disable", false),
             (by_address, "sslmode=require&password=s3cr3t", false),
             (by_address, "sslmode=require&sslrootcert=other.pem", false),
-            // The MySQL driver always checks the name when it checks the certificate.
+            // `verify-ca` by IP address works only with PostgreSQL, because the MySQL driver always verifies the host name along with the
+            // certificate.
             (by_address, "sslmode=verify-ca&sslrootcert=ca.pem", database.dialect == Dialect::Postgres),
             (by_address, "sslmode=verify-full&sslrootcert=ca.pem", false),
             (&by_name, "sslmode=verify-full&sslrootcert=ca.pem", true),

@@ -29,7 +29,7 @@ impl ConfigProblem {
         Self { name: name.into(), message: message.into() }
     }
 
-    /// A problem whose message does not show the value.
+    /// Creates an "Invalid value" error for the setting `name`. The message omits the value.
     pub fn invalid(name: &str, reason: impl std::fmt::Display) -> Self {
         Self::new(name, format!("Invalid value for configuration {name}: {reason}"))
     }
@@ -81,7 +81,7 @@ impl ConfigDef {
         names.iter().fold(self, |def, name| def.define(Setting::string(*name).refused(reason)))
     }
 
-    /// Refuses every value of a setting but its default.
+    /// Defines a setting that accepts only its default. Any other value is rejected with `reason`.
     pub fn only(self, name: &str, default: &str, reason: &str) -> Self {
         self.define(Setting::string(name).default(default).refused(reason))
     }

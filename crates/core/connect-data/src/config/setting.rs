@@ -54,7 +54,7 @@ pub enum Importance {
 }
 
 impl Importance {
-    /// The name in the REST API.
+    /// The importance level's name in the Connect REST API.
     pub fn name(self) -> &'static str {
         match self {
             Self::High => "HIGH",
@@ -164,7 +164,7 @@ impl Setting {
     constructors!(boolean => Boolean, string => String, short => Short, int => Int, long => Long, double => Double);
     constructors!(list => List, class => Class, password => Password);
 
-    /// A required setting has high importance.
+    /// Marks the setting as required, which also gives it high importance.
     pub fn required(mut self) -> Self {
         self.required = true;
         self.high()
@@ -185,7 +185,7 @@ impl Setting {
         self.validator(Validator::OneOfIgnoreCase(values))
     }
 
-    /// Accepts these values, in this case only.
+    /// Restricts the setting to these values, compared case-sensitively.
     pub fn one_of_exactly(self, values: &'static [&'static str]) -> Self {
         self.validator(Validator::OneOf(values))
     }

@@ -80,7 +80,8 @@ impl Converter for CloudEventsConverter {
             value if value.is_null() || name.starts_with("io.debezium.connector.") => {
                 return Ok(Written::Null);
             }
-            // Debezium writes null for a flattened row too, which consumers take for a delete.
+            // Reject a record without a change event envelope, such as a flattened row. Debezium writes null for it, which consumers
+            // mistake for a delete.
             _ => {
                 return Err(ConnectError::data(
                     "CloudEventsConverter needs a change event with its envelope.",
@@ -174,7 +175,7 @@ fn write_attribute(out: &mut Vec<u8>, name: &str, value: &Value) -> Result<()> {
     json::write_string(out, name);
     out.push(b':');
     match value {
-        // The integers of CloudEvents have 32 bits.
+        // Write 64-bit integers as strings, because CloudEvents integers have only 32 bits.
         Value::Int64(number) => json::write_string(out, &number.to_string()),
         other => json::write(out, None, other, Options::default())?,
     }

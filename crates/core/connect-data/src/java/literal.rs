@@ -10,14 +10,15 @@ use crate::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Value};
 /// Text with deeper nesting than this is parsed as a plain string.
 const MAX_DEPTH: usize = 64;
 
-/// Text that is not a boolean, number, date, time, array or map is a string.
+/// Infers a value and its schema from text. Anything that is not a boolean, number, date, time, array or map is a string.
 pub fn parse_literal(text: &str) -> SchemaAndValue {
     if let Some(keyword) = keyword(text.trim()) {
         return keyword;
     }
     let mut tokens = Tokens { rest: text };
     let parsed = tokens.composite_or_number(0);
-    // Java ignores what follows the first value, so that `10:30` and `10,30` become 10.
+    // Keep the text as a string if anything follows the first value. Kafka's Java parser ignores the rest, and so reads `10:30` and
+    // `10,30` as 10.
     parsed.filter(|_| tokens.rest.trim().is_empty()).unwrap_or_else(|| SchemaAndValue::string(text))
 }
 
@@ -28,7 +29,7 @@ fn keyword(word: &str) -> Option<SchemaAndValue> {
     }
 }
 
-/// A token is a delimiter that no backslash escapes, or the text between two.
+/// Splits a literal's text into tokens. Each token is either an unescaped delimiter or the text between two delimiters.
 #[derive(Clone, Copy)]
 struct Tokens<'a> {
     rest: &'a str,
@@ -74,7 +75,7 @@ impl<'a> Tokens<'a> {
         if !token.starts_with(|first: char| first.is_ascii_digit()) {
             return number(token).filter(|_| token.starts_with(['+', '-']));
         }
-        // The two colons of a time make it five tokens.
+        // Look ahead four tokens for a time of day, which its two colons split into five tokens.
         let mut ahead = *self;
         let time: Option<String> = (0..4).map(|_| ahead.next()).collect();
         let time = time.and_then(|time| temporal(&format!("{token}{time}"))).inspect(|_| *self = ahead);
@@ -149,7 +150,7 @@ fn temporal(text: &str) -> Option<SchemaAndValue> {
     Some(SchemaAndValue::new(schema.build(), value))
 }
 
-/// The narrowest type that holds the number; for a fraction, the narrowest whose range does.
+/// Parses a number as the narrowest type that holds it. A fraction gets the narrowest floating-point type whose range covers it.
 fn number(text: &str) -> Option<SchemaAndValue> {
     let decimal = parse_decimal(text)?;
     let wide: f64 = text.parse().ok()?;

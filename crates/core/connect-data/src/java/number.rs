@@ -11,7 +11,7 @@ use crate::schema::MAX_SCALE;
 /// The maximum length of a decimal, as in Jackson. Parsing takes quadratic time.
 const MAX_DECIMAL_LENGTH: usize = 1000;
 
-/// `new BigDecimal(text)`, within limits on length and exponent.
+/// Parses a decimal like Java's `new BigDecimal(text)`, with limits on its length and exponent.
 pub fn parse_decimal(text: &str) -> Option<BigDecimal> {
     let is_number = text.len() <= MAX_DECIMAL_LENGTH
         && text.bytes().all(|byte| byte.is_ascii_digit() || b"+-.eE".contains(&byte))
@@ -20,7 +20,7 @@ pub fn parse_decimal(text: &str) -> Option<BigDecimal> {
     (decimal.fractional_digit_count().unsigned_abs() <= u64::from(MAX_SCALE)).then_some(decimal)
 }
 
-/// `BigDecimal.toString`, which uses an exponent for a negative scale and for very small numbers.
+/// Formats a decimal like Java's `BigDecimal.toString`, which uses an exponent for a negative scale and for very small numbers.
 pub fn decimal_text(decimal: &BigDecimal) -> String {
     let (unscaled, scale) = decimal.as_bigint_and_scale();
     let is_negative = unscaled.sign() == bigdecimal::num_bigint::Sign::Minus;

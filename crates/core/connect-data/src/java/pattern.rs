@@ -6,7 +6,8 @@ use headwater_java_regex::{LimitError, Regex};
 /// The default of the `regex` crate.
 const MAX_PROGRAM_BYTES: usize = 10 << 20;
 
-/// Unlike in Java, `\w` matches all letters. Existing lists of tables and columns rely on that.
+/// Translates a Java regular expression for the `regex` crate. Unlike in Java, `\w` matches all Unicode letters; existing table and
+/// column lists rely on that.
 fn translated(pattern: &str) -> String {
     translate(pattern, Ascii::Nothing)
 }
@@ -89,7 +90,7 @@ fn template(regex: &Regex, replacement: &str) -> Result<String, String> {
                 template.push_str(&format!("${{{name}}}"));
             }
             '$' => {
-                // A digit belongs to the number as long as such a group exists.
+                // Extend the group number after `$` by further digits only while a capture group with that number exists.
                 let mut group = None;
                 while let Some(longer) = (characters.peek().and_then(|digit| digit.to_digit(10)))
                     .map(|digit| group.unwrap_or(0) * 10 + digit as usize)

@@ -58,7 +58,8 @@ pub fn literal_text(value: &Value) -> String {
     match value {
         Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
             let epoch_ms = value.epoch_ms().unwrap_or_default();
-            // Java prints everything before 1970-01-02 as a time of day, which loses the date.
+            // Use the time-only format just for non-date values on 1970-01-01. Kafka uses it for everything before 1970-01-02, which
+            // loses the date.
             let pattern = match epoch_ms {
                 0..DAY_MS if !matches!(value, Value::Date(_)) => TIME_PATTERN,
                 _ if epoch_ms % DAY_MS == 0 => DATE_PATTERN,

@@ -14,8 +14,8 @@ use crate::java::{parse_decimal, parse_float};
 use crate::value::DAY_MS;
 use crate::{ConnectError, Logical, Result, Schema, SchemaType, Struct, Value, decimal_from_bytes};
 
-/// Without a schema, an object becomes a map, an integer an `Int64`, and any other number a `Float64`.
-/// With one, members that it does not have are ignored, and a value of the wrong type is an error.
+/// Parses JSON into a Connect value. Without a schema, an object becomes a map, an integer an `Int64`, and any other number a `Float64`.
+/// With a schema, unknown members are ignored, and a value of the wrong type is an error.
 pub fn read(text: &str, schema: Option<&Schema>, options: Options) -> Result<Value> {
     let mut parser = serde_json::Deserializer::from_str(text);
     let value = Reader { schema, options }.deserialize(&mut parser);
@@ -43,7 +43,7 @@ impl<'a> Members<'a> {
         self.0.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.get())
     }
 
-    /// The member, if it has the type `T`.
+    /// Deserializes the JSON object's member `name` as `T`; `None` if it is missing or has another type.
     pub fn typed<T: Deserialize<'a>>(&self, name: &str) -> Option<T> {
         serde_json::from_str(self.get(name)?).ok()
     }
@@ -107,7 +107,7 @@ impl<'a> Reader<'a> {
         E::invalid_type(Unexpected::Other(found), &self)
     }
 
-    /// Decimals and 32-bit floats are parsed from their digits; going through an `f64` would round them.
+    /// Parses a decimal or a 32-bit float directly from its JSON text, because going through an `f64` would round it.
     fn exact_number<E: de::Error>(self, text: &str) -> Result<Value, E> {
         if text == "null" {
             return self.null("");

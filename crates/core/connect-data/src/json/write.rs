@@ -93,7 +93,7 @@ fn write_struct(out: &mut Vec<u8>, schema: Option<&Schema>, value: &Struct, opti
     })
 }
 
-/// A map with string keys is an object; any other is an array of pairs.
+/// Writes a map as a JSON object if its keys are strings, and otherwise as an array of key-value pairs.
 fn write_map(
     out: &mut Vec<u8>,
     schema: Option<&Schema>,
@@ -146,7 +146,7 @@ fn write_integer(out: &mut Vec<u8>, number: i64) {
     serde_json::to_writer(out, &number).expect("a vector accepts all bytes");
 }
 
-/// JSON has no NaN and no infinity, so they are strings.
+/// Writes a floating-point number. NaN and the infinities are written as strings, because JSON cannot represent them.
 fn write_float(out: &mut Vec<u8>, text: impl fmt::Display, is_finite: bool) {
     let quote = if is_finite { "" } else { "\"" };
     write!(out, "{quote}{text}{quote}").expect("a vector accepts all bytes");
@@ -158,7 +158,8 @@ fn write_base64(out: &mut Vec<u8>, bytes: &[u8]) {
     STANDARD.encode_slice(bytes, &mut out[start..]).expect("the space was just added");
 }
 
-/// Jackson also escapes the characters that take four bytes, as surrogate pairs.
+/// Whether a byte starts a character that needs a JSON escape. As in Jackson, that includes four-byte UTF-8 characters, which become
+/// surrogate pairs.
 fn needs_escape(byte: u8) -> bool {
     (byte < b' ') | (byte == b'"') | (byte == b'\\') | (byte >= 0xf0)
 }
@@ -167,7 +168,7 @@ fn needs_escape(byte: u8) -> bool {
 pub fn write_string(out: &mut Vec<u8>, text: &str) {
     out.reserve(text.len() + 2);
     out.push(b'"');
-    // Without an early exit, the compiler checks many bytes at once.
+    // Scan for escapes with `fold` instead of `any`: without an early exit, the compiler vectorizes the loop.
     if text.bytes().fold(false, |found, byte| found | needs_escape(byte)) {
         write_escaped(out, text);
     } else {

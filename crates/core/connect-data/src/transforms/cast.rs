@@ -53,7 +53,7 @@ impl Spec {
             Ok(builder.optional_if(original.is_optional()).default_value(default).build())
         };
         if let Self::Whole(target) = *self {
-            // A logical type's name would no longer describe the value.
+            // Drop the schema name and parameters of a logical type, because they would not describe the value after the cast.
             let builder = SchemaBuilder::new(target);
             return finish(
                 if original.logical().is_some() { builder } else { builder.basics_of(original) },
@@ -143,7 +143,8 @@ fn cast(value: Value, target: SchemaType) -> Result<Value> {
             value.type_name()
         ))
     };
-    // The value as a Java int, long and float. Java narrows a float to an int first, and not to a long.
+    // Compute the value's Java `int`, `long` and floating-point conversions separately, because Java narrows a float through `int`, not
+    // through `long`.
     let (int, long, wide) = match &value {
         Value::Null => return Ok(Value::Null),
         Value::Array(_) | Value::Map(_) | Value::Struct(_) => return Err(unsupported()),

@@ -50,7 +50,7 @@ impl Configurable for InsertField {
 
     fn new(properties: &Properties) -> Result<Self> {
         let config = InsertFieldConfig::declaration().parse(properties)?;
-        // The fields are added in this order.
+        // The order of this list is the order in which the fields are inserted into the record.
         let sources = [
             (Source::Topic, &config.topic_field),
             (Source::Partition, &config.partition_field),

@@ -59,7 +59,8 @@ impl MaskField {
             (Value::Int64(_), _) => Value::Int64(integer()?),
             (Value::Float32(_), _) => number().map(|_| Value::Float32(digits.parse().unwrap_or_default()))?,
             (Value::Float64(_), _) => number().map(|_| Value::Float64(digits.parse().unwrap_or_default()))?,
-            // Converters refuse a decimal whose scale is not its schema's.
+            // Give the replacement the original decimal's scale, because converters reject a decimal whose scale differs from its
+            // schema's.
             (Value::Decimal(decimal), _) => rescale(number()?, decimal.fractional_digit_count()).into(),
             (Value::Boolean(_), None) => Value::Boolean(false),
             (Value::Date(_), None) => Value::Date(0),

@@ -28,7 +28,7 @@ trait Configurable: Sized + Send + 'static {
     fn new(properties: &Properties) -> Result<Self>;
 }
 
-/// A transform with the two classes `$Key` and `$Value`.
+/// A transform of either the record key or the record value, selected by the class name suffix `$Key` or `$Value`.
 trait PartTransform: Configurable {
     /// Transforms `data`, the key or value that has been taken out of `record`.
     fn apply(&mut self, data: SchemaAndValue, record: &mut Record) -> Result<SchemaAndValue>;
@@ -72,7 +72,7 @@ const fn on_value<T: PartTransform>(class: &'static str) -> Plugin<dyn Transform
     }
 }
 
-/// Drops every record; a predicate selects which.
+/// Kafka's `Filter` transform, which drops every record it is applied to. A predicate selects those records.
 struct Filter;
 
 impl Configurable for Filter {

@@ -7,7 +7,7 @@
 //! | `write DATA`, `read BYTES` | calls the converter; `%XX` is a byte |
 //! | `apply`, `test` with `topic=…; timestamp=…; key=DATA; value=DATA; header.NAME=DATA` | calls the transform or predicate |
 //!
-//! `DATA` is JSON, after `SCHEMA => ` if it has a schema.
+//! In the recorded commands, `DATA` is a JSON value, prefixed with `SCHEMA => ` if it has a schema.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Generated input for the parsers.
+//! Seeded random tests of the Connect data parsers and converters.
 
 use headwater_connect_data::java::{SimpleDateFormat, parse_literal};
 use headwater_connect_data::{

@@ -1,4 +1,4 @@
-//! `settings!`, and the getters that take a name.
+//! Tests of the `settings!` macro, and of reading settings by name.
 
 use std::panic::catch_unwind;
 use std::time::Duration;

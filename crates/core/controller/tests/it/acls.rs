@@ -1,5 +1,5 @@
-//! ACLs in the scripts' notation: `TYPE PATTERN NAME PRINCIPAL HOST OPERATION PERMISSION`. A filter has `any` for what it leaves
-//! open.
+//! Parses ACLs in test scripts, written as `TYPE PATTERN NAME PRINCIPAL HOST OPERATION PERMISSION`. In a filter, `any` matches every
+//! value of a field.
 
 use headwater_base::acl::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,

@@ -1,4 +1,4 @@
-//! Where CreateTopics and CreatePartitions differ from Apache Kafka on purpose.
+//! Tests the intentional differences from Apache Kafka in the limits of CreateTopics and CreatePartitions.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ fn one_broker() -> World {
     world
 }
 
-/// A topic with one setting.
+/// A CreateTopics entry with one replica and a `retention.ms` override.
 fn topic(name: &str, num_partitions: i32) -> CreatableTopic {
     let configs = vec![CreatableTopicConfig { name: "retention.ms".to_owned(), value: Some("1".to_owned()) }];
     CreatableTopic {

@@ -54,7 +54,7 @@ fn create(world: &mut World, user: &str, knows_refusal: bool, name: &str, partit
 #[test]
 fn e4_mutations_beyond_a_quota_are_rejected_until_the_bucket_refills() {
     let mut world = world(&[]);
-    // The bucket starts with eleven seconds of quota.
+    // The quota's token bucket starts with eleven seconds' worth of tokens, so the first request is not throttled.
     assert_eq!(create(&mut world, "u", true, "a", 16), (0, 0));
     assert_eq!(create(&mut world, "u", true, "b", 1), (EXCEEDED, 5_000));
     assert_eq!(create(&mut world, "v", true, "c", 100), (0, 0), "another user has no quota");
@@ -67,7 +67,7 @@ fn e4_mutations_beyond_a_quota_are_rejected_until_the_bucket_refills() {
     let delete = DeleteTopics { request, version: 5 };
     let refused = world.run(by("u", true, delete.clone()));
     assert_eq!((refused.answer.responses[0].error_code, refused.records.len()), (EXCEEDED, 0));
-    // An older request version succeeds with a throttle time.
+    // With an older API version, a request that exceeds the quota succeeds and gets a throttle time.
     assert_eq!(create(&mut world, "u", false, "d", 1), (0, 6_000));
     world.now_ms += 6_000;
     assert_eq!(world.run(by("u", true, delete)).answer.responses[0].error_code, 0);

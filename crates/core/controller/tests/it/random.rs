@@ -1,4 +1,4 @@
-//! Numbers from a seed: Knuth's linear congruential generator, of which the upper bits are good.
+//! A seeded random number generator: Knuth's linear congruential generator, whose upper bits are the most random.
 
 pub struct Random(u64);
 

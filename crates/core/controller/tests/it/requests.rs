@@ -12,7 +12,7 @@ use headwater_protocol::messages::create_topics_response::CreateTopicsResponse;
 use headwater_protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
 use headwater_protocol::messages::delete_topics_response::DeleteTopicsResponse;
 
-/// Ids of topics by the name under which they were created last.
+/// Maps each topic name to the id of the most recently created topic with that name.
 pub type Ids = BTreeMap<String, Uuid>;
 
 pub fn flag(words: &[String], name: &str) -> bool {
@@ -125,7 +125,7 @@ pub fn delete_answer(command: &[Vec<String>], response: &DeleteTopicsResponse, i
     let version: i16 = value(&command[0], "version").map_or(6, number);
     let line = |result: &headwater_protocol::messages::delete_topics_response::DeletableTopicResult| {
         let name = result.name.as_deref().map_or("null".to_owned(), short_name);
-        // Older DeleteTopics responses have no topic id or error message.
+        // Ignore the topic id before version 6 and the error message before version 5, which those DeleteTopics responses lack.
         let id = if version >= 6 { result.topic_id } else { Uuid::ZERO };
         let message = if version >= 5 { result.error_message.clone() } else { None };
         format!("{name} {}: {}", id_name(id, ids), error(result.error_code, &message))

@@ -1,6 +1,6 @@
 //! Splits script commands into words.
 
-/// The words of a line: between blanks; text in quotes is one word; `x*250` is 250 times x.
+/// Splits a script line at spaces. Quoted text is one word, and `x*250` expands to `x` repeated 250 times.
 pub fn words(line: &str) -> Vec<String> {
     let mut words = Vec::new();
     let (mut word, mut quoted, mut any) = (String::new(), false, false);

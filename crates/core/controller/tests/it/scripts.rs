@@ -87,8 +87,8 @@ fn new_config(words: &[String]) -> headwater_controller::ControllerConfig {
     config(value(words, "id").map_or(1, number), value(words, "broker") != Some("false"), &pairs)
 }
 
-/// The previous incarnation is still connected, unless the command has `closed`. With `here`, the broker runs in the controller's
-/// process. With `intact`, it sends its previous broker epoch.
+/// Registers a broker from a script command. Its previous incarnation is still connected, unless the command has `closed`. With `here`,
+/// the broker runs in the controller's process. With `intact`, it sends its previous broker epoch.
 fn register(world: &mut World, words: &[String]) -> Decision<Vec<String>> {
     let mut request = registration_of(words);
     if flag(words, "intact") {

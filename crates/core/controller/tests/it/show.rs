@@ -10,7 +10,7 @@ use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord
 use headwater_protocol::metadata::partition_record::PartitionRecord;
 use headwater_protocol::metadata::register_broker_record::RegisterBrokerRecord;
 
-/// Names of topics, also of deleted ones.
+/// Maps topic ids to names for test output, including those of deleted topics.
 #[derive(Default)]
 pub struct Names(BTreeMap<Uuid, String>);
 

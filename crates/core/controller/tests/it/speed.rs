@@ -9,7 +9,7 @@ use headwater_protocol::messages::create_topics_request::{CreatableTopic, Create
 
 use crate::world::{World, config};
 
-/// Kafka's maximum for one request, in which the topic record also counts.
+/// The most partitions that one CreateTopics request can create: Kafka's limit of 10,000 metadata records, less the topic record.
 const PARTITIONS: i32 = 9_999;
 
 #[test]
@@ -36,7 +36,7 @@ fn partitions_cost_the_same_in_a_large_cluster() {
         let decided = each(began);
         assert_eq!(decision.answer.topics[0].error_code, 0);
         assert_eq!(decision.records.len(), 10_000);
-        // Keep a second reference to the image, as a broker does.
+        // Hold a second reference to the metadata image while the records are applied, as a broker does.
         let image = controller.image().clone();
         let began = Instant::now();
         for record in &decision.records {

@@ -1,4 +1,4 @@
-//! A controller and its log.
+//! The test fixture: a controller and its metadata log.
 
 use headwater_base::{NodeId, Offset, Uuid};
 use headwater_controller::{Activate, Bootstrap, Context, Controller, ControllerConfig, Decision, Operation};
@@ -47,7 +47,7 @@ impl World {
         Offset(self.log.len() as i64)
     }
 
-    /// Runs an operation and applies its decision.
+    /// Runs a controller operation and applies the resulting metadata records.
     pub fn run<O: Operation<Answer: PartialEq + std::fmt::Debug>>(
         &mut self,
         operation: O,

@@ -1,7 +1,8 @@
 //! Selects the subscribers of one topic that lose and gain partitions (`MemberAssignmentBalancer`).
 //!
-//! Members are sorted by partition count. A range at each end holds the least and the most loaded members. A selected member is assumed
-//! to gain or lose one partition. Once all members of a range were selected, it grows to include the members at its new count.
+//! Members are sorted by partition count, and two ranges of that list hold the least and the most loaded members. Each member selected
+//! from them is assumed to gain or lose one partition. When a range is exhausted, it expands to include the members that now have the
+//! same count.
 
 use super::Owner;
 
@@ -31,7 +32,8 @@ impl Balancer {
         }
     }
 
-    /// Starts with a topic's subscribers (at least one). Returns the difference between the highest and lowest partition counts.
+    /// Resets the balancer for one topic's subscribers (at least one). Returns the difference between their highest and lowest partition
+    /// counts.
     pub(super) fn begin(&mut self, subscribers: &[Owner], sizes: &[i64]) -> i64 {
         self.members.clear();
         self.members.extend_from_slice(subscribers);
@@ -70,7 +72,7 @@ impl Balancer {
     pub(super) fn most_loaded(&mut self, sizes: &[i64]) -> Option<Owner> {
         if self.high_next <= self.high_start {
             if self.high_end <= self.high_start && self.high_start > 0 {
-                // All members of the range were excluded: start a new range at the next most loaded member.
+                // All of the most loaded members were excluded, so start a new candidate range at the next most loaded member.
                 self.high_level = self.size_at(self.high_start - 1, sizes);
             } else {
                 self.high_level -= 1;

@@ -78,12 +78,12 @@ impl Builder {
         }
     }
 
-    /// Topics with many partitions per subscriber first, then those with few subscribers, then by id.
+    /// Sorts topics by partitions per subscriber (descending), then by subscriber count, then by topic id.
     fn sort(&self, topics: &mut [Uuid]) {
         let facts = |topic: &Uuid| (self.owners.by_topic[topic].len(), self.subscribers[topic].len());
         topics.sort_by(|left, right| {
             let ((left_count, left_members), (right_count, right_members)) = (facts(left), facts(right));
-            // Compare partitions per subscriber by cross-multiplication.
+            // Sort the topics with the most partitions per subscriber first. Cross-multiplying compares the ratios without division.
             let share = (right_count * left_members).cmp(&(left_count * right_members));
             share.then(left_members.cmp(&right_members)).then_with(|| java_order(*left, *right))
         });
@@ -112,7 +112,8 @@ impl Builder {
             return false;
         }
         let owners = self.owners.by_topic.get_mut(&topic).expect("every subscribed topic has owners");
-        // Each member's initial partitions, in ascending order. A partition moves at most once here.
+        // List each member's partitions once, in ascending order. The lists need no updates, because a partition moves at most once in
+        // this pass.
         let mut given: BTreeMap<Owner, Vec<usize>> = BTreeMap::new();
         for (partition, owner) in owners.iter().enumerate() {
             given.entry(*owner).or_default().push(partition);

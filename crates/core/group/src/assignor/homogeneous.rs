@@ -30,13 +30,13 @@ pub(super) fn assign(
                         quota -= 1;
                     }
                     Some(owner) if *owner == UNASSIGNED => revoked.push((*topic, partition)),
-                    // An unsubscribed topic, or a partition that does not exist.
+                    // Skip partitions that do not exist or whose topic is no longer subscribed.
                     _ => (),
                 }
             }
         }
         if may_have_more && quota > 0 && group.members.len() - index as usize > extra {
-            // This member has no extra partition to keep, and enough later members can take one.
+            // Lower this member's quota by one: it has no extra partition to keep, and enough later members can take one.
             quota -= 1;
             may_have_more = false;
         }

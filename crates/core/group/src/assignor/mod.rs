@@ -3,7 +3,7 @@
 //! Pure functions from a [`GroupSpec`] to a target assignment. They depend only on their input and its order, so every node computes
 //! the same result. Like Kafka's two assignors, they ignore racks (`org.apache.kafka.coordinator.group.assignor` of 4.3.1).
 //!
-//! A new assignor is a file here and a row in [`ASSIGNORS`].
+//! To add an assignor, create a file in this module and an entry in [`ASSIGNORS`].
 
 mod balancer;
 mod heterogeneous;
@@ -69,7 +69,7 @@ impl fmt::Display for UnknownTopic {
     }
 }
 
-/// The new target of each member, in the order of the [`GroupSpec`]. Where nothing changes it is the same `Arc`.
+/// The new target assignment of each member, in the order of the [`GroupSpec`]. An unchanged assignment reuses its `Arc`.
 pub type GroupAssignment = Vec<Arc<TopicPartitions>>;
 
 type Assign = fn(&GroupSpec<'_>, &dyn PartitionCounts) -> Result<GroupAssignment, UnknownTopic>;

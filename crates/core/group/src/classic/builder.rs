@@ -28,7 +28,7 @@ impl<'a> DecisionBuilder<'a> {
         Self { context, timers, group, out: Decision::default() }
     }
 
-    /// Finishes the decision, adding the updated group as an in-memory change.
+    /// Returns the operation's records and responses, with the updated group as an in-memory change.
     pub(crate) fn done(mut self) -> Decision {
         self.out.soft.push(Soft::Group(Arc::new(self.group)));
         self.out

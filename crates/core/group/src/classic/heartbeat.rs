@@ -21,7 +21,7 @@ impl Shard {
             return self.classic_beats_in_consumer_group(context, ticket, group, request);
         }
         match self.heard(context, request) {
-            // Only a timer changes, so the group is not copied.
+            // A heartbeat only resets the member's session timer, so the group state is not copied.
             Ok((soft, error)) => Decision { soft: vec![soft], ..Decision::answer(ticket, error) },
             Err(error) => Decision::answer(ticket, error),
         }

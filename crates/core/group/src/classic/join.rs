@@ -130,7 +130,7 @@ impl DecisionBuilder<'_> {
             self.join_unknown(joining);
         } else if self.group.pending_joins.contains(member) {
             if request.group_instance_id.is_some() {
-                // Only dynamic members can be pending.
+                // Reject a pending member id that comes with an instance id, because only dynamic members can be pending.
                 return self.refuse(joining, member, ErrorCode::UnknownServerError);
             }
             self.add(joining, Arc::from(member));

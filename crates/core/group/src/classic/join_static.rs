@@ -35,7 +35,7 @@ impl DecisionBuilder<'_> {
                 ));
             }
             ClassicState::CompletingRebalance => {
-                // The leader may be assigning to the old member id.
+                // Restart the rebalance, because the group leader may be assigning partitions to the old member id.
                 self.prepare_rebalance(&format!(
                     "static member {id} comes back while the leader assigns; client reason: {}",
                     joining.reason()

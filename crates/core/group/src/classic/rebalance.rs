@@ -19,7 +19,7 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// All members have to join again (`prepareRebalance`).
+    /// Moves the group to PreparingRebalance, in which all members must rejoin (`prepareRebalance`).
     pub(crate) fn prepare_rebalance(&mut self, reason: &str) {
         if self.group.state == ClassicState::CompletingRebalance {
             self.reset_assignments();
@@ -99,7 +99,7 @@ impl DecisionBuilder<'_> {
             self.remove_member(&id);
         }
         if !self.elect_leader() && !self.group.members.is_empty() {
-            // No member has rejoined, but static members still may.
+            // No member has rejoined, so wait another rebalance timeout for the remaining static members.
             let wait_ms = self.group.rebalance_timeout_ms();
             self.event(EventKind::Rebalance, format!("no member came; waits another {wait_ms} ms"));
             return self.join_timer(Some(wait_ms));
@@ -163,7 +163,7 @@ impl DecisionBuilder<'_> {
         self.prepare_rebalance(&format!("{} members did not ask for their assignment", silent.len()));
     }
 
-    /// A member's timer is due (`expireClassicGroupMemberHeartbeat`).
+    /// Evicts a member whose session or join timeout has expired (`expireClassicGroupMemberHeartbeat`).
     pub(crate) fn member_time_is_up(&mut self, id: &Arc<str>) {
         self.member_timer(id, None);
         let deadline = TimerKey::Member(Arc::clone(&self.group.id), Arc::clone(id));
@@ -197,7 +197,8 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// Like [`DecisionBuilder::complete_join_if_all_are_there`], but also during the initial rebalance delay, as no member may be left.
+    /// Completes the join phase like [`DecisionBuilder::complete_join_if_all_are_there`], but also during the initial rebalance delay,
+    /// because the group may have no members left.
     fn complete_join_if_all_joined(&mut self) {
         if self.group.state == ClassicState::PreparingRebalance && self.group.all_joined() {
             self.complete_join();

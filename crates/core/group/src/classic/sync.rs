@@ -47,7 +47,7 @@ fn check(group: &ClassicGroup, request: &SyncGroupRequest) -> Result<(), ErrorCo
     if request.generation_id != group.generation {
         return Err(ErrorCode::IllegalGeneration);
     }
-    // Requests before version 5 have no protocol type or name.
+    // Validate the protocol type and name only if present, because SyncGroup requests before version 5 omit them.
     let differs = |said: &Option<String>, known: &Option<Arc<str>>| {
         said.as_deref().is_some_and(|said| known.as_deref().is_some_and(|known| known != said))
     };
@@ -83,7 +83,7 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    /// The leader's assignment. Members that it left out get an empty one.
+    /// Stores the group leader's assignment and makes the group Stable. Members that the leader omitted get an empty assignment.
     fn assign(&mut self, request: SyncGroupRequest) {
         let mut given: BTreeMap<String, Vec<u8>> =
             request.assignments.into_iter().map(|given| (given.member_id, given.assignment)).collect();

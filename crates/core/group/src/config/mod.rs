@@ -10,7 +10,7 @@ use headwater_metadata::{ConfigResource, Image, ResourceType};
 use self::share::ShareConfig;
 use self::streams::StreamsConfig;
 
-/// Limits and timeouts. The driver passes them to each decision, so that changes take effect immediately.
+/// The group coordinator's limits and timeouts. They are passed to each operation, so configuration changes take effect immediately.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupConfig {
     /// `group.min.session.timeout.ms`.
@@ -83,7 +83,7 @@ pub struct ConsumerConfig {
 pub struct Bounded {
     /// The value for groups without an override.
     pub default: i32,
-    /// Lower overrides are raised to this value.
+    /// The minimum for a group's override of the setting. Lower values are raised to it.
     pub min: i32,
     /// Higher overrides are lowered to this value.
     pub max: i32,

@@ -6,7 +6,7 @@ use headwater_metadata::{ConfigResource, Image, ResourceType};
 
 use super::{Bounded, of_group};
 
-/// `group.streams.*`: the node's values, and the bounds of what a group may set as `streams.*`.
+/// The `group.streams.*` settings: the node's defaults, and the bounds for a group's `streams.*` overrides.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamsConfig {
     /// `group.streams.session.timeout.ms`.

@@ -24,7 +24,7 @@ use crate::timers::{Deadline, TimerKey};
 /// How long a group's topic metadata stays valid, unless a metadata update invalidates it.
 const REFRESH_AFTER_MS: i64 = i32::MAX as i64;
 
-/// The group epoch after the decision, and the subscription type if it may have changed.
+/// The group epoch after the current operation, and the subscription type if it may have changed.
 pub(super) struct Subscribed {
     pub(super) epoch: i32,
     pub(super) kind: Option<SubscriptionType>,
@@ -36,7 +36,8 @@ pub(super) struct Target {
     pub(super) partitions: Arc<TopicPartitions>,
 }
 
-/// Builds a decision. The group is read-only: it changes when the resulting records are applied.
+/// Collects the records, timer changes and events of one consumer group operation. The group itself changes only when those records are
+/// applied.
 pub(super) struct DecisionBuilder<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) shard: &'a Shard,
@@ -121,7 +122,7 @@ impl<'a> DecisionBuilder<'a> {
         self.out.soft.push(Soft::MetadataRefresh(Arc::clone(&self.group.id), refresh));
     }
 
-    /// Computes targets if the epoch has none yet and enough time has passed since the last ones
+    /// Recomputes the target assignment if it is older than the group epoch and the assignment interval has passed
     /// (`maybeUpdateTargetAssignment`).
     pub(super) fn update_target(
         &mut self,

@@ -145,8 +145,8 @@ impl DecisionBuilder<'_> {
 
     /// Downgrades the group when a classic member replaces the last consumer-protocol member, which was static.
     ///
-    /// The group always rebalances. Apache Kafka skips that if the assignment is up to date. But no member knows that it is the leader,
-    /// so none would notice an expanded or recreated topic, whose partitions would stay unassigned.
+    /// The downgraded group always rebalances, whereas Apache Kafka skips the rebalance if the assignment is up to date. Without a
+    /// rebalance no member knows that it is the leader, so the partitions of an expanded or recreated topic would stay unassigned.
     fn downgrade_with(&mut self, joining: &ConsumerMember) {
         let reason =
             format!("downgrade group {} from consumer to classic: it has no leader yet", self.group.id);

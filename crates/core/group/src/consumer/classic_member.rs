@@ -116,7 +116,7 @@ fn find_leaving<'a>(
         error: ErrorCode::UnknownMemberId,
         message: format!("Instance id {instance} is unknown."),
     })?;
-    // An admin client may send only the instance id.
+    // Validate the member id only if present, because an admin client may send only the instance id.
     if identity.member_id != UNKNOWN_MEMBER {
         check_not_fenced(holder, &identity.member_id, instance)?;
     }

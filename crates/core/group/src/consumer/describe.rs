@@ -35,7 +35,7 @@ impl Shard {
             group_epoch: group.epoch,
             assignment_epoch: group.assignment_epoch,
             assignor_name: group.preferred_assignor(None, None).unwrap_or(configured),
-            // Kafka's hash table yields sequential ids in descending order, and Kafka's tests rely on that.
+            // List members in descending id order. Kafka's hash table yields sequential ids in that order, and Kafka's tests rely on it.
             members: group.members.values().rev().map(|known| member(context, group, known)).collect(),
             ..described
         }

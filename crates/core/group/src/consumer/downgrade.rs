@@ -13,16 +13,16 @@ use crate::state::consumer::member::ConsumerMember;
 
 /// The membership changes that accompany a downgrade.
 pub(super) struct Downgrade<'a> {
-    /// Members that leave the group.
+    /// The members that leave the group as part of its downgrade to the classic protocol.
     pub(super) leaving: &'a [Arc<ConsumerMember>],
-    /// A static member that takes the place of one under another id.
+    /// A joining static member that replaces the member with the same instance id.
     pub(super) joining: Option<&'a ConsumerMember>,
-    /// Why the classic group rebalances at once.
+    /// The reason to log for the rebalance that immediately follows the downgrade.
     pub(super) rebalance: String,
 }
 
 impl DecisionBuilder<'_> {
-    /// Downgrades the group if only classic members remain after these leave. Returns whether it did.
+    /// Downgrades the group to the classic protocol if only classic members remain without those in `leaving`. Returns whether it did.
     pub(super) fn downgrade_without(&mut self, leaving: &[Arc<ConsumerMember>]) -> bool {
         let group = Arc::clone(&self.group);
         let leaving_classic = leaving.iter().filter(|member| member.classic.is_some()).count();
@@ -35,7 +35,7 @@ impl DecisionBuilder<'_> {
         true
     }
 
-    /// Whether the group becomes a classic one when a classic member takes the place of a static one.
+    /// Whether the group downgrades to the classic protocol when a classic member replaces the static member `replaced`.
     pub(super) fn downgrades_with(&self, replaced: &ConsumerMember) -> bool {
         let members = self.group.members.len();
         replaced.classic.is_none() && self.group.classic_members == members - 1 && self.may_downgrade(members)
@@ -51,7 +51,8 @@ impl DecisionBuilder<'_> {
         let replaced = downgrade.joining.and_then(|joining| {
             group.instances.get(joining.instance_id.as_ref()?).map(|holder| (holder, &joining.id))
         });
-        // This decision has already rewritten the replaced member's records under the new id.
+        // Write the replaced static member's tombstones under the new member id, because this operation has already moved its records to
+        // that id.
         self.out.records.extend(group_tombstones(&group, |id| match &replaced {
             Some((holder, joining)) if ***holder == *id => joining,
             _ => id,
@@ -69,7 +70,7 @@ impl DecisionBuilder<'_> {
         self.out.records.extend(done.records);
         self.out.replies.extend(done.replies);
         self.out.events.extend(done.events);
-        // The tombstone discards the consumer group's soft state, so only the classic group's changes are kept.
+        // Keep only the classic group's in-memory changes, because the consumer group's tombstone discards its in-memory state.
         self.out.soft = done.soft;
     }
 

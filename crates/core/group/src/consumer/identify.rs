@@ -53,7 +53,7 @@ pub(super) fn check_not_fenced(holder: &ConsumerMember, member: &str, instance: 
 }
 
 impl DecisionBuilder<'_> {
-    /// The member as it is before this heartbeat.
+    /// Looks up or creates the member that sent a heartbeat, and validates its epoch. Returns the member's state before the heartbeat.
     pub(super) fn find_or_make(
         &mut self,
         id: &Arc<str>,
@@ -121,7 +121,8 @@ fn check_epoch(member: &ConsumerMember, epoch: i32, owned: Option<&[Owned]>) -> 
     let relation = if epoch > known {
         "greater"
     } else {
-        // The previous epoch means a lost response. Accept it if the member owns only assigned partitions.
+        // A member that missed a heartbeat response sends its previous epoch. Accept that epoch if the member owns only assigned
+        // partitions.
         let asks_again = epoch == member.previous_epoch && has_only(owned, member);
         if epoch == 0 || epoch == known || asks_again {
             return Ok(());

@@ -31,7 +31,7 @@ impl Input {
 /// Hashes the named topics that exist. The names must be sorted and unique.
 pub(crate) fn metadata_hash<'a>(image: &Image, topics: impl IntoIterator<Item = &'a str>) -> i64 {
     let mut all = Input::default();
-    // Java's order of strings is that of their UTF-16 units. Names of topics are ASCII, where it is the same.
+    // Kafka hashes topics in UTF-16 order of their names. Topic names are ASCII, so Rust's string order is the same.
     for topic in topics.into_iter().filter_map(|name| image.topics.by_name(name)) {
         all.long(topic_hash(image, topic));
     }

@@ -12,7 +12,7 @@
 //! that was computed. The *member epoch* is the one that a member has reached. A partition has one owner, and is not reassigned until
 //! that member has acknowledged the revocation.
 //!
-//! All group state comes from records: a decision only emits records and sets deadlines.
+//! All group state is built from log records: request handlers only emit records and set timers.
 
 mod builder;
 mod check;

@@ -41,7 +41,7 @@ pub(super) struct Reconciliation<'a> {
     pub(super) owned: Option<&'a [Owned]>,
 }
 
-/// The member must abandon all its partitions and rejoin.
+/// The error for a fenced member, which must abandon all its partitions and rejoin.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Fenced;
 

@@ -33,9 +33,9 @@ const JOB_LOST_AFTER_MS: i64 = 60_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RegexChange {
     None,
-    /// The new expression is not resolved yet.
+    /// The member's subscription regex has changed, and its matching topics have not been resolved yet.
     Changed,
-    /// The expression was removed, or the new one is already resolved.
+    /// The member's subscription regex was removed, or changed to one whose matching topics are already known.
     Resolved,
 }
 
@@ -75,7 +75,7 @@ impl RegexJob {
         let Self { group, asker, regexes } = self;
         let version = image.provenance.offset.0;
         let resolve = |regex: Arc<str>| {
-            // An expression that does not compile was written by another version, and matches nothing.
+            // A stored regular expression that does not compile was written by another broker version. Treat it as matching no topic.
             let pattern = Pattern::compile(&regex).ok();
             let names = image.topics.iter().map(|topic| &*topic.name);
             let matching = names
@@ -154,8 +154,8 @@ impl DecisionBuilder<'_> {
     }
 }
 
-/// Whether members that subscribe to a new expression still have a target assignment. Apache Kafka does not bump the epoch if the
-/// expression matches nothing, so their old partitions have no owner until the next change.
+/// Whether a member that subscribes to this new regex still has partitions in its target assignment, which may need reassigning. Apache
+/// Kafka skips the group epoch bump if the regex matches no topic, leaving them without an owner until the next change.
 fn frees_something(group: &ConsumerGroup, regex: &str) -> bool {
     let mut members = group.members.values().filter(|member| member.regex() == Some(regex));
     members.any(|member| !group.target(&member.id).is_empty())

@@ -8,7 +8,7 @@ use crate::state::consumer::group::ConsumerGroup;
 use crate::state::consumer::member::ConsumerMember;
 use crate::state::{Group, Shard};
 
-/// The assignment epoch after its tombstone, while a group is being deleted.
+/// The value of the assignment epoch after its record is tombstoned, while the group is being deleted.
 const NO_EPOCH: i32 = -1;
 
 impl Shard {
@@ -84,8 +84,8 @@ impl Shard {
         (create || is_there).then(|| self.consumer_mut(id))
     }
 
-    /// Gets or creates the group that a record applies to, replacing a group of another type. That can only be a simple group, because
-    /// any other is deleted by a tombstone first.
+    /// Gets or creates the consumer group for a replayed record. An existing group of another type is replaced; it can only be one that
+    /// just stores offsets, because any other is deleted by a tombstone first.
     fn consumer_mut(&mut self, id: &str) -> &mut ConsumerGroup {
         let id = self.groups.get_key_value(id).map_or_else(|| Arc::from(id), |(id, _)| Arc::clone(id));
         let group = self

@@ -28,7 +28,7 @@ impl PartitionCounts for Counts<'_> {
 pub(super) struct Computed {
     /// Records for the members whose target changed.
     pub(super) records: Vec<GroupRecord>,
-    /// The target of the member that sent the request.
+    /// The target assignment of the member that sent the request.
     pub(super) of_member: Arc<TopicPartitions>,
     /// The number of members in the assignment.
     pub(super) members: usize,
@@ -71,7 +71,7 @@ impl<'a> Lookups<'a> {
     }
 }
 
-/// Computes the targets of a group of which one member is new, changed, or takes the place of a static one.
+/// Computes the group's target assignment, including the member `changed`, which is new, updated, or replaces a static member.
 pub(super) fn compute(
     image: &Image,
     group: &ConsumerGroup,

@@ -63,7 +63,7 @@ fn limit_exceeded(
             );
             Some((Limit::Session, session_ms, "was not heard of".to_owned()))
         }
-        // A static member that left temporarily has nothing left to revoke.
+        // The rebalance timeout does not apply to a static member that left temporarily, because it has nothing left to revoke.
         TimerKey::Rebalance(..)
             if member.state == MemberState::UnrevokedPartitions && epoch != AWAY_EPOCH =>
         {

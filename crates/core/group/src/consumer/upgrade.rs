@@ -1,7 +1,7 @@
 //! A classic group becomes a consumer group when the first consumer-protocol member joins (`convertToConsumerGroup`).
 //!
-//! An empty group is replaced. Otherwise the members keep their assignments and continue to use the classic protocol in the new group;
-//! those with a pending request have to rejoin.
+//! An empty classic group is replaced by a new consumer group. Otherwise its members move to the consumer group with their assignments
+//! and keep using the classic protocol; those with a pending request must rejoin.
 
 use std::sync::Arc;
 
@@ -97,7 +97,7 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
     let generation = classic.generation;
     let mut group = ConsumerGroup::new(Arc::clone(&classic.id));
     (group.epoch, group.assignment_epoch) = (generation, generation);
-    // Before the first generation no protocol is selected; all members support the one that would be.
+    // Before its first generation the group has no protocol, so select one that all members support.
     let Some(protocol) = classic.protocol.clone().or_else(|| classic.elect_protocol()) else {
         return cannot(classic, MALFORMED);
     };
@@ -150,9 +150,10 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
 
 /// Whether each partition of the subscribed topics, as they are now, belongs to one member.
 ///
-/// The classic protocol does not store the metadata that the leader assigned from. Without a metadata hash the next heartbeat bumps the
-/// epoch, which is needed after an unfinished rebalance or if a topic has grown (Apache Kafka stores the current hash, and the new
-/// partitions stay unassigned). With a hash, a rejoining static member causes no reassignment.
+/// This decides whether an upgraded group gets a metadata hash, since the classic protocol does not store the metadata that its
+/// assignment was based on. With a hash, a rejoining static member causes no reassignment. Without one, the next heartbeat bumps the
+/// group epoch, which is needed after an unfinished rebalance or if partitions were added. (Apache Kafka always stores the current hash,
+/// so the new partitions stay unassigned.)
 fn assigns_all(image: &Image, group: &ConsumerGroup) -> bool {
     let topics = group.subscriptions.topics.keys().filter_map(|name| image.topics.by_name(name));
     let mut existing: Vec<(Uuid, i32)> =

@@ -1,6 +1,7 @@
 //! XXH3, 64 bits, without seed (`hash4j`'s `Hashing.xxh3_64`): the hash in `ConsumerGroupMetadataValue.metadataHash`.
 //!
-//! The algorithm must match Apache Kafka's, which compares the stored hash with its own.
+//! The hash algorithm must match Apache Kafka's, because a Kafka coordinator that loads the group compares the stored metadata hash with
+//! one that it computes.
 
 pub(super) fn hash(bytes: &[u8]) -> u64 {
     twox_hash::XxHash3_64::oneshot(bytes)

@@ -23,7 +23,7 @@ impl Tombstones {
         true
     }
 
-    /// Adds the tombstones of a group. They belong together, so they are added even if they exceed the limit.
+    /// Adds all tombstones of a group, even beyond the batch size limit, because they must be written together.
     pub(super) fn push_group(&mut self, id: &str, records: Vec<GroupRecord>) {
         self.bytes += records.iter().map(|record| record.tombstone_bytes().max(id.len())).sum::<usize>();
         self.records.extend(records);

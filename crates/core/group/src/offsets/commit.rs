@@ -110,8 +110,8 @@ impl Shard {
     }
 }
 
-/// `ConsumerGroup.validateOffsetCommit`. A member commits in its epoch; in an earlier one too, but only for partitions
-/// that it has had ever since (KIP-1251).
+/// Validates the member epoch of an offset commit (`ConsumerGroup.validateOffsetCommit`). An older epoch is accepted only for partitions
+/// that the member has owned since that epoch (KIP-1251).
 fn check_consumer(
     context: &Context<'_>,
     group: &ConsumerGroup,
@@ -138,7 +138,7 @@ fn check_consumer(
         |topic: Uuid, partition: i32| member.has_since(topic, partition).is_some_and(|since| epoch >= since);
     let all = request.topics.iter().all(|topic| {
         let partitions = topic.partitions.iter();
-        // Skip partitions whose commit fails anyway.
+        // Skip the ownership check for partitions whose offset metadata is too large, because their commit fails anyway.
         let mut partitions =
             partitions.filter(|partition| check_metadata(context, partition) == ErrorCode::None);
         partitions.all(|partition| had_since(topic.topic_id, partition.partition_index))

@@ -1,6 +1,7 @@
 //! TxnOffsetCommit (key 28): offsets that take effect when the producer's transaction commits (`commitTransactionalOffset`).
 //!
-//! The caller has already verified the transaction. Until it ends, fetches that require stable offsets have to retry.
+//! The broker verifies the producer's transaction before this operation runs. Until the transaction ends, OffsetFetch requests that
+//! require stable offsets must retry.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{ProducerEpoch, ProducerId, Uuid};

@@ -39,7 +39,7 @@ impl Shard {
             && group.state != ClassicState::Empty
             && !group.is_consumer()
         {
-            // The members' subscriptions are unknown.
+            // Reject the deletion: the members are not consumers, so their subscriptions are unknown.
             return refuse(ErrorCode::NonEmptyGroup);
         }
         let mut records = Vec::new();
@@ -65,7 +65,7 @@ impl Shard {
 
     /// Up to one batch of tombstones for offsets of deleted topics, including topics that were recreated.
     pub(crate) fn forget_deleted_topics(&self, image: &Image) -> Vec<GroupRecord> {
-        // One tombstone deletes both the committed offset and a pending transactional one.
+        // Deduplicate by group and partition, because one tombstone deletes both the committed offset and a pending transactional one.
         let (mut tombstones, mut seen) = (Tombstones::default(), BTreeSet::new());
         for (group, topic, partition) in self.offsets.of_deleted_topics(|topic| image.topics.id_of(topic)) {
             if seen.insert((group, topic, partition))

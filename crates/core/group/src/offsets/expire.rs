@@ -74,7 +74,7 @@ impl Shard {
 }
 
 impl Group {
-    /// Whether the group has pending members.
+    /// Whether this is a classic group with pending members, which have a member id but have not joined with it yet.
     fn is_expected(&self) -> bool {
         matches!(self, Group::Classic(group) if !group.pending_joins.is_empty())
     }

@@ -67,7 +67,7 @@ impl Shard {
 }
 
 impl Shard {
-    /// A member of a consumer group must be in its epoch (`ConsumerGroup.validateOffsetFetch`).
+    /// Validates the member id and member epoch of an OffsetFetch request (`ConsumerGroup.validateOffsetFetch`).
     fn may_fetch(&self, request: &OffsetFetchRequestGroup) -> Result<(), ErrorCode> {
         let group = match self.groups.get(request.group_id.as_str()) {
             Some(Group::Consumer(group)) => group,

@@ -32,7 +32,7 @@ const GROUP_METADATA_VERSION: i16 = 3;
 const OFFSET_COMMIT_VERSION: i16 = 4;
 /// The version of all consumer group records.
 const CONSUMER_GROUP_VERSION: i16 = 0;
-/// The only version that carries an expiry of its own, which a client before OffsetCommit v5 may ask for.
+/// The only version of the offset commit record that stores an expiry time, which clients can request before OffsetCommit v5.
 const OFFSET_COMMIT_EXPIRING_VERSION: i16 = 1;
 
 /// A record that changes a shard. A value of `None` is a tombstone.
@@ -86,12 +86,12 @@ impl GroupRecord {
 
     /// About how many bytes a tombstone takes in a batch.
     pub(crate) fn tombstone_bytes(&self) -> usize {
-        /// The bytes of a record other than the names in its key.
+        /// The size allowed for a tombstone record in bytes, excluding the names in its key.
         const OVERHEAD: usize = 40;
         let names = match self {
             GroupRecord::Offset(key, _) => key.group.len() + key.topic.len(),
             GroupRecord::Group(key, _) => key.group.len(),
-            // The other records of a group are few, and are deleted together.
+            // Ignore the key size of other record types: a group has few such records, and they are deleted together.
             _ => 0,
         };
         OVERHEAD + names
@@ -199,7 +199,7 @@ impl GroupRecord {
     }
 }
 
-/// The value of a record of a consumer group.
+/// Pairs the value of a consumer group record with the version to encode it in.
 fn of_consumer<V: Clone + Into<RecordValue>>(value: &Option<V>) -> Option<(RecordValue, i16)> {
     value.clone().map(|value| (value.into(), CONSUMER_GROUP_VERSION))
 }

@@ -35,7 +35,7 @@ pub enum ShareRecord {
     Topics(TopicsKey, Option<TopicsValue>),
 }
 
-/// Pairs each variant with the variant of [`RecordKey`] and [`RecordValue`] that it holds.
+/// Generates the conversions between each `ShareRecord` variant and the matching [`RecordKey`] and [`RecordValue`] variants.
 macro_rules! codec {
     ($($variant:ident = $wire:ident,)*) => {
         impl ShareRecord {

@@ -71,7 +71,7 @@ impl Pattern {
         build(text).map(Self)
     }
 
-    /// As [`Pattern::new`].
+    /// Compiles a regular expression like [`Pattern::new`], but returns an error as the message for the client.
     ///
     /// # Errors
     /// The [`SyntaxError::message`] for the client.

@@ -103,7 +103,8 @@ pub(super) fn translate(text: &str) -> Result<String, SyntaxError> {
                 Some(counts) => repeat(&mut cursor, &mut out, before, &counts)?,
                 None => {
                     literal(&mut out, '{');
-                    // RE2/J treats a literal `{` as a repetition when a repetition follows it.
+                    // Record a literal `{` as a repetition operator, because RE2/J treats it as one when another repetition operator
+                    // follows.
                     PreviousToken::Repeat
                 }
             },
@@ -187,7 +188,7 @@ fn number(cursor: &mut Cursor) -> Option<u32> {
     (digits == 1 || digits > 1 && cursor.chars[start] != '0').then_some(value)
 }
 
-/// Reads what follows an opening parenthesis. False if it was a group of flags alone.
+/// Translates the start of a group after its opening parenthesis. Returns false for a flags-only group such as `(?i)`.
 fn group(cursor: &mut Cursor, out: &mut String, names: &mut BTreeSet<String>) -> Result<bool, SyntaxError> {
     if !cursor.take("?") {
         out.push_str("(?:");
@@ -207,7 +208,7 @@ fn group(cursor: &mut Cursor, out: &mut String, names: &mut BTreeSet<String>) ->
     flags(cursor, out)
 }
 
-/// Reads flags up to `:` or `)`. Writes each once, with its last sign.
+/// Translates inline regex flags up to `:` or `)`. If a flag is repeated, its last setting wins.
 fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
     const FLAGS: [char; 4] = ['i', 'm', 's', 'U'];
     let mut set = [None; 4];
@@ -228,7 +229,7 @@ fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
                     text.push('-');
                     text.extend(on(false));
                 }
-                // An empty flags group is a no-op in RE2/J, but an error in the `regex` crate.
+                // Omit an empty flags group, which is a no-op in RE2/J but an error in the `regex` crate.
                 if end == ':' || !text.is_empty() {
                     write!(out, "(?{text}{end}").expect("a string takes all");
                 }
@@ -265,7 +266,7 @@ fn backslash(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError>
         }
         Some(char @ ('b' | 'B')) => {
             cursor.next();
-            // Word boundaries are ASCII-only in RE2.
+            // Disable Unicode mode for `\b` and `\B`, because word boundaries are ASCII-only in RE2.
             write!(out, r"(?-u:\{char})").expect("a string takes all");
             Ok(true)
         }

@@ -1,4 +1,5 @@
-//! The `simple` assignor (`SimpleAssignor`): every partition has a member and every member a partition.
+//! The `simple` share group assignor (`SimpleAssignor`): assigns every partition to at least one member, and at least one partition to
+//! every member.
 //!
 //! With M members and P partitions, each partition is shared by ⌈M / P⌉ members, and the members' assignments differ in size by at
 //! most one. Members keep their partitions where that allows it. If all members have the same subscription, the partitions of all
@@ -49,7 +50,7 @@ fn partitions_in(partitions: Option<&TopicPartitions>, topics: &[Uuid]) -> Vec<P
     known.flat_map(|(topic, indexes)| indexes.iter().map(|index| (*topic, *index))).collect()
 }
 
-/// Distributes partitions over members that may all read each of them.
+/// Distributes partitions among members that all subscribe to those partitions' topics.
 fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BTreeSet<Partition>> {
     let members = previous.len();
     let mut assigned = vec![BTreeSet::new(); members];
@@ -79,7 +80,7 @@ fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BT
     }
     for (partition, left) in free {
         for _ in 0..left {
-            // The partition gets fewer members if all members below their quota have it already.
+            // Pick a member that is below its quota and lacks this partition. If there is none, the partition is shared by fewer members.
             let next = unfilled.iter().position(|(member, _)| !assigned[*member].contains(&partition));
             let Some((member, quota)) = next.and_then(|at| unfilled.remove(at)) else { break };
             assigned[member].insert(partition);

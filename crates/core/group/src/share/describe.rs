@@ -9,7 +9,7 @@ use crate::decision::Context;
 use crate::state::Shard;
 use crate::state::share::group::ShareMember;
 
-/// ShareGroupDescribe, of one group.
+/// The part of a ShareGroupDescribe request for one group.
 #[derive(Clone, Debug)]
 pub struct DescribeShareGroup {
     /// `group.id`.

@@ -34,7 +34,7 @@ use crate::timers::{Deadline, TimerKey};
 /// The heartbeat interval while partitions are being initialized or the target assignment is out of date.
 const PENDING_INTERVAL_MS: i32 = 250;
 
-/// ShareGroupHeartbeat, after [`check_heartbeat`].
+/// A ShareGroupHeartbeat request that [`check_heartbeat`] has validated.
 #[derive(Clone, Debug)]
 pub struct ShareGroupHeartbeat {
     pub request: ShareGroupHeartbeatRequest,
@@ -135,7 +135,7 @@ fn admit(
         };
     };
     let Assignment { epoch, previous_epoch, .. } = member.assignment;
-    // The previous epoch means that the response with the current one was lost.
+    // Also accept the previous member epoch, which a member sends if it missed the last heartbeat response.
     if received == 0 || received == epoch || received == previous_epoch {
         return Ok(member.clone());
     }

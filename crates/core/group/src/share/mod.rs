@@ -3,9 +3,9 @@
 //! Several members may read one partition, so nothing is ever revoked: a member moves to its target assignment with its next
 //! heartbeat. A group is `Empty` or `Stable`, has no committed offsets, and never expires.
 //!
-//! Which records a group has consumed is stored by the share coordinator. A partition is assigned only after its state is
-//! initialized there. That takes three steps, and so does deletion: an operation records the intent and returns the partitions,
-//! the broker calls the share coordinator, and a second operation records the outcome (`state.rs`).
+//! The share coordinator stores which records a group has consumed, and a partition is assigned only after its state is initialized
+//! there. Initialization and deletion each take three steps: the group coordinator records the intent, the broker calls the share
+//! coordinator, and the group coordinator records the outcome (`state.rs`).
 
 mod assignor;
 mod describe;
@@ -54,7 +54,7 @@ headwater_coordinator::operations! { Shard,
         |shard, _context, ticket, it| answered(ticket, shard.state_deleted(&it));
 }
 
-/// A decision with its result, or the error of an operation that changes nothing.
+/// The result of a share group operation: its state changes and return value, or an error, in which case nothing changes.
 type Decided<T> = Result<(Decision, T), ShareError>;
 
 fn answered<T: Send + 'static>(

@@ -72,7 +72,7 @@ impl ShareGroup {
         let value = assignment.map(|assignment| CurrentValue {
             member_epoch: assignment.epoch,
             previous_member_epoch: assignment.previous_epoch,
-            // Stable, the only state of a share group's member.
+            // State 0 is Stable, the only state that a share group member can have.
             state: 0,
             assigned_partitions: assignment.partitions.iter().map(topic).collect(),
         });
@@ -84,7 +84,7 @@ impl ShareGroup {
         GroupRecord::Share(ShareRecord::Topics(key, Some(topics.to_value())))
     }
 
-    /// Removes a member, in the order that Apache Kafka requires when it loads the log.
+    /// The tombstones that delete a member, in the order that Apache Kafka requires when it loads the log.
     pub(super) fn member_tombstones(&self, member: &str) -> [GroupRecord; 3] {
         [
             self.current_record(member, None),

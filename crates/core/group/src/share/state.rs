@@ -1,4 +1,5 @@
-//! Which partitions of a share group have state at the share coordinator (record 15), and the operations that change that.
+//! Tracks which partitions of a share group have state at the share coordinator (`__consumer_offsets` record type 15), and the operations
+//! that initialize and delete that state.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ pub struct Initialization {
     pub partitions: TopicPartitions,
 }
 
-/// The outcome of an [`Initialization`].
+/// Tells the group coordinator for which partitions the [`Initialization`] of share state has succeeded or failed.
 #[derive(Clone, Debug)]
 pub struct StateInitialized {
     /// `group.id`.
@@ -155,7 +156,7 @@ impl Shard {
                 continue;
             }
             topics.remove(id);
-            // The share coordinator itself deletes the state of a deleted topic.
+            // Request state deletion only for topics that still exist; the share coordinator deletes the state of deleted topics itself.
             if let Some(topic) = context.image.topics.by_id(id) {
                 topics.deleting.insert(id, topic.name.to_string());
                 partitions.insert(id, topic.partitions().map(|(index, _)| index.0).collect());

@@ -1,4 +1,4 @@
-//! A share group through its operations. After each decision, replaying the encoded log must give the same group.
+//! Tests of share group operations. After each operation, replaying the encoded log must reproduce the group's state.
 
 use headwater_base::{Offset, Uuid};
 use headwater_coordinator::{ChangedTopics, Machine, Operation, Ticket};

@@ -63,7 +63,7 @@ impl Group {
     /// Whether members consume a topic.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
         match self {
-            // A share group has no committed offsets that a subscription could protect.
+            // Always false for a share group: it has no committed offsets that a subscription could protect from deletion.
             Group::Share(_) => false,
             Group::Classic(group) => group.is_subscribed_to(topic),
             Group::Consumer(group) => group.is_subscribed_to(topic),
@@ -77,7 +77,8 @@ impl Group {
 pub struct Refresh {
     /// The monotonic time in milliseconds at which the topic metadata expires.
     pub(crate) deadline_ms: i64,
-    /// The group epoch at the refresh. If the group's epoch is lower, the refresh's records were lost.
+    /// The group epoch after the last topic metadata refresh. A lower current epoch means that the records written by that refresh were
+    /// lost.
     pub(crate) epoch: i32,
 }
 

@@ -183,7 +183,8 @@ impl Offsets {
             let now = id_of(topic);
             let is_gone = move |partition: i32, committed: &CommittedOffset| match now {
                 None => true,
-                // A tombstone would also delete a pending transactional offset of the recreated topic.
+                // Keep the deleted topic's offset while a transactional commit is pending, because a tombstone would also delete the
+                // pending offset of the recreated topic.
                 Some(id) => committed.has_other_topic_id(id) && !self.is_pending(group, topic, partition),
             };
             let gone =

@@ -10,7 +10,8 @@
 //! A member that has to give up tasks gives up those whose state an underloaded process has on disk. So an instance that restarts
 //! gets its old tasks back, although other instances have run them in the meantime.
 //!
-//! Standbys are placed by the same preferences, and never in a process that has the task already. Racks and tags are ignored.
+//! Standby tasks are assigned by the same preferences as active tasks, but never to a process that already has the task. Racks and client
+//! tags are ignored.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,7 +68,7 @@ pub fn assign(
 struct History<'a> {
     active: BTreeMap<&'a TaskId, usize>,
     standbys: BTreeMap<&'a TaskId, Vec<usize>>,
-    /// The processes with state on disk, the highest offset first.
+    /// For each task, the Streams processes that have its state on disk, the highest task offset first.
     on_disk: BTreeMap<&'a TaskId, BTreeSet<(Reverse<i64>, usize)>>,
     /// The processes that had fewer active tasks than their share.
     underloaded: BTreeSet<usize>,
@@ -102,7 +103,7 @@ impl<'a> History<'a> {
     }
 }
 
-/// The most tasks that a member may have: the even share, rounded up, of the members that are not full yet.
+/// Tracks the maximum number of tasks per member: the remaining tasks divided by the members that are not yet full, rounded up.
 struct Quota {
     tasks: usize,
     members: usize,
@@ -177,7 +178,7 @@ impl Placement {
     }
 
     fn assign_active(&mut self, history: &History<'_>, mut tasks: Vec<TaskId>) {
-        // A member keeps the same partitions of all subtopologies together.
+        // Sort tasks by partition first, so that a member keeps the same partition numbers across subtopologies.
         tasks.sort_by(|a, b| (a.partition, &a.subtopology).cmp(&(b.partition, &b.subtopology)));
         let owner = |task: &TaskId| history.active.get(task).copied();
         tasks.retain(|task| {
@@ -216,7 +217,7 @@ impl Placement {
             .any(|process| process != own && history.underloaded.contains(&process))
     }
 
-    /// Places a task with a previous standby, the least loaded first, or else with a process that has its state on disk.
+    /// Assigns a task to a member that had it as a standby, least loaded first, or else to a process that has the task's state on disk.
     fn place_with_state(&mut self, history: &History<'_>, role: Role, task: &TaskId) -> bool {
         let mut candidates = history.standbys.get(task).cloned().unwrap_or_default();
         candidates.sort_by_key(|member| self.processes[self.members[*member].process].load());
@@ -225,7 +226,8 @@ impl Placement {
         self.place_within_quota(role, task, candidates)
     }
 
-    /// Places a task with the first candidate that has room for it. Returns whether there was one.
+    /// Assigns a task to the first candidate member that is below its quota and whose process does not have the task. Returns false if
+    /// there is none.
     fn place_within_quota(
         &mut self,
         role: Role,

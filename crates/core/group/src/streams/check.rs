@@ -12,7 +12,7 @@ use crate::state::streams::member::{JOIN_EPOCH, STATIC_LEAVE_EPOCH};
 
 /// The maximum number of subtopologies, because deriving partition counts takes quadratic time in the worst case.
 const MAX_SUBTOPOLOGIES: usize = 2_000;
-/// The coordinator keeps each member's task offsets in memory.
+/// The maximum number of task offsets that a member may report, because the coordinator keeps them in memory.
 const MAX_TASK_OFFSETS: usize = 100_000;
 
 /// Checks a request before it goes to its coordinator.

@@ -15,7 +15,7 @@ use crate::state::streams::topology::Topology;
 /// The name of the only task assignor.
 const ASSIGNOR: &str = "sticky";
 
-/// StreamsGroupDescribe, of one group.
+/// The part of a StreamsGroupDescribe request for one group.
 #[derive(Clone, Debug)]
 pub struct DescribeStreamsGroup {
     /// `group.id`.
@@ -46,7 +46,8 @@ impl Shard {
     }
 }
 
-/// With an `image`, internal topics have their actual partition counts; otherwise those that the application sent.
+/// Converts a topology for the StreamsGroupDescribe response. With a metadata `image`, internal topics show their actual partition
+/// counts; otherwise the counts that the application sent.
 fn topology(topology: &Topology, image: Option<&Image>) -> response::Topology {
     let topic = |topic: &stored::TopicInfo| response::TopicInfo {
         name: topic.name.clone(),

@@ -16,7 +16,8 @@ impl Update<'_> {
     pub(super) fn endpoint_epoch(&mut self, changed: bool) -> i32 {
         let known = self.soft.and_then(|soft| soft.endpoint_epoch);
         let epoch = known.unwrap_or_else(|| {
-            // Members may hold an epoch of the previous coordinator. Restarting at 0 could reuse it for different endpoints.
+            // Start the endpoint epoch at a random value if members have endpoints. They may hold an epoch from the previous coordinator,
+            // which restarting at 0 could reuse for different endpoints.
             let has_endpoints = self.group.members.values().any(|it| it.metadata.user_endpoint.is_some());
             if has_endpoints { (self.context.random as i32 & 0x1fff_ffff) | 0x2000_0000 } else { 0 }
         });

@@ -35,12 +35,13 @@ use crate::state::streams::topology::{self, ConfiguredTopology, StatusCode, Topo
 use crate::state::{Group, Shard};
 use crate::timers::TimerKey;
 
-/// In version 0, the task offset interval of a member that has reported offsets. All others get 0, also after a change of the coordinator.
+/// The task offset reporting interval in version 0 heartbeat responses. Members that have not reported offsets to the current coordinator
+/// get 0 instead.
 const TASK_OFFSET_INTERVAL_MS: i32 = 10_000;
 /// The heartbeat interval of a member that is about to get tasks.
 const WAITING_HEARTBEAT_INTERVAL_MS: i32 = 500;
 
-/// StreamsGroupHeartbeat, after [`super::check_heartbeat`].
+/// A StreamsGroupHeartbeat request that [`super::check_heartbeat`] has validated.
 #[derive(Clone, Debug)]
 pub struct StreamsGroupHeartbeat {
     pub request: StreamsGroupHeartbeatRequest,
@@ -53,7 +54,7 @@ pub struct StreamsGroupHeartbeat {
 #[derive(Clone, Debug, Default)]
 pub struct HeartbeatResult {
     pub response: StreamsGroupHeartbeatResponse,
-    /// Internal topics that the broker is to create with the caller's rights.
+    /// Missing internal topics that the broker must create, subject to the client's ACLs.
     pub missing_topics: Vec<CreatableTopic>,
 }
 
@@ -202,7 +203,8 @@ impl Update<'_> {
         }
         let member = self.group.member(&request.member_id)?;
         let current = &member.assignment;
-        // The response with the current epoch may have been lost.
+        // Accept the previous member epoch if the member owns only assigned tasks, because the last heartbeat response may have been
+        // lost.
         let missed_a_response = received == current.previous_epoch
             && owned.is_some_and(|owned| owned.iter().all(|task| current.assigned.contains_key(task)));
         if received == current.epoch || missed_a_response {
@@ -308,7 +310,8 @@ impl Update<'_> {
         Some(current)
     }
 
-    /// Returns the sender's target assignment, and the setting that delays a newer one.
+    /// Recomputes the target assignment if it is due. Returns the target of the heartbeat's member and, if recomputation is delayed, the
+    /// setting that delays it.
     fn update_target(
         &mut self,
         topology: &Topology,
@@ -370,7 +373,8 @@ impl Update<'_> {
         is_out_of_step: bool,
     ) -> StreamsGroupHeartbeatResponse {
         let assigned = &member.assignment.assigned;
-        // A member in another epoch joins, or has missed a response that may have carried its tasks.
+        // Also send the tasks if the request's member epoch differs from the stored one: the member is joining, or missed a response that
+        // may have carried them.
         let sends_tasks = request.member_epoch == JOIN_EPOCH
             || request.member_epoch != before.assignment.epoch
             || *assigned != before.assignment.assigned
@@ -380,7 +384,7 @@ impl Update<'_> {
         let endpoint = &member.metadata.user_endpoint;
         let endpoints_changed = *endpoint != before.metadata.user_endpoint
             || endpoint.is_some() && *assigned != before.assignment.assigned;
-        // As in Kafka, the heartbeat that creates a group returns epoch 0.
+        // Do not bump the endpoint information epoch in the heartbeat that creates the group, so that it returns 0, as in Kafka.
         let endpoint_epoch = self.endpoint_epoch(endpoints_changed && self.group.topology.is_some());
         let sends_endpoints = endpoints_changed || endpoint_epoch != request.endpoint_information_epoch;
         StreamsGroupHeartbeatResponse {

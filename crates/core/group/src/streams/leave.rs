@@ -1,4 +1,5 @@
-//! A member leaves or times out, and the initial rebalance delay ends (`streamsGroupLeave`, `streamsGroupFenceMember`).
+//! Handles members leaving a streams group or timing out, and the end of the initial rebalance delay (`streamsGroupLeave`,
+//! `streamsGroupFenceMember`).
 
 use std::sync::Arc;
 

@@ -11,8 +11,8 @@
 //! A task is one partition of a subtopology. Epochs and reconciliation work as in consumer groups. Invariants: an active task has
 //! one owner, and a process never has a task twice, in whatever role.
 //!
-//! Beyond Apache Kafka 4.4.0, with the same records: a member that joins an empty group may bring a new topology, and a member that
-//! waits for tasks gets a shorter heartbeat interval.
+//! Two extensions over Apache Kafka 4.4.0, which use the same record formats: a member that joins an empty group may supply a new
+//! topology, and a member that waits for tasks gets a shorter heartbeat interval.
 
 pub mod assignor;
 mod check;

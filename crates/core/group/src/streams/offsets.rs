@@ -55,7 +55,8 @@ impl StreamsGroup {
         self.members.get(id).map(Some).ok_or(ErrorCode::UnknownMemberId)
     }
 
-    /// With an older epoch a member may commit only for active tasks that it has owned since then.
+    /// Whether a member may commit offsets for these partitions with member epoch `epoch`. An older epoch is accepted only for active
+    /// tasks that the member has owned since that epoch.
     fn may_commit<'a>(
         &self,
         member: &Member,

@@ -4,7 +4,7 @@
 //! 2. Repartition topics in a copartition group get the group's count.
 //! 3. A subtopology has as many tasks as its largest input has partitions, and so have its changelog topics.
 //!
-//! The counts must be those of Apache Kafka, or an application could not move between the two.
+//! The derived partition counts must match Apache Kafka's, so that an application can migrate between Kafka and Headwater.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use crate::state::streams::topology::{ConfiguredTopology, StatusCode, Topology, 
 
 /// The maximum number of topics listed in a status message.
 const TOPICS_IN_STATUS: usize = 3;
-/// A partition count or replication factor that the topology leaves open.
+/// The sentinel for a partition count or replication factor that the topology does not specify.
 const UNDEFINED: i32 = 0;
 
 enum Failure {
@@ -38,7 +38,7 @@ fn incorrectly_partitioned<T>(detail: String) -> Result<T, Failure> {
 pub(super) fn configure(topology: &Topology, image: &Image) -> Result<ConfiguredTopology, Refusal> {
     let metadata_hash = metadata_hash(image, topology.required_topics.iter().map(String::as_str));
     let mut subtopologies: Vec<&Subtopology> = topology.subtopologies.values().collect();
-    // Kafka Streams numbers subtopologies from the sources downstream.
+    // Sort subtopologies in numeric id order (shorter ids first), because Kafka Streams numbers them from the sources downstream.
     subtopologies.sort_by_key(|it| it.subtopology_id.len());
     let counts = Counts { image, subtopologies, decided: BTreeMap::new() };
     match counts.configure() {
@@ -125,7 +125,7 @@ impl<'a> Counts<'a> {
         ))
     }
 
-    /// Returns whether all repartition topics that the subtopology writes have a count now.
+    /// Derives the partition counts of the repartition topics that a subtopology writes. Returns whether all of them are now known.
     fn decide_sinks(&mut self, subtopology: &'a Subtopology) -> bool {
         let sources = subtopology.source_topics.iter().filter_map(|topic| self.existing(topic));
         let upstream = subtopology.repartition_source_topics.iter();

@@ -18,7 +18,8 @@ impl Shard {
             if is_tombstone(record) {
                 return;
             }
-            // An existing group of another type only holds offsets: any other was deleted by earlier records.
+            // Create the streams group, replacing any group of another type. Such a group can only hold offsets, because earlier
+            // tombstones deleted any other.
             let id: Arc<str> = Arc::from(id);
             self.groups.insert(Arc::clone(&id), Group::Streams(Arc::new(StreamsGroup::new(id))));
         }

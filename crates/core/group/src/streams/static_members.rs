@@ -30,7 +30,7 @@ impl StreamsGroup {
         match (owner, request.member_epoch) {
             (None, JOIN_EPOCH) => Ok(None),
             (None, _) => refuse(ErrorCode::UnknownMemberId, format!("Instance id {instance} is unknown.")),
-            // The sender already owns the instance id, as does a fenced member that rejoins.
+            // No member is replaced if the sender already owns the instance id, for example when a fenced member rejoins.
             (Some(owner), _) if *owner.id == *id => Ok(None),
             (Some(owner), JOIN_EPOCH) if owner.assignment.epoch == STATIC_LEAVE_EPOCH => Ok(Some(owner)),
             (Some(owner), JOIN_EPOCH) => refuse(
@@ -53,7 +53,8 @@ impl Update<'_> {
     /// Gives the metadata and tasks of `previous` to the new member `id`, and returns the group after that change.
     pub(super) fn replace(&mut self, previous: &Member, id: &str) -> Result<StreamsGroup, Refusal> {
         if self.group.members.contains_key(id) {
-            // The id belongs to an existing member. Overwriting its target assignment would leave its tasks without an owner.
+            // Reject a member id that is already in use, because overwriting that member's target assignment would leave its tasks
+            // without an owner.
             return refuse(
                 ErrorCode::InvalidRequest,
                 format!("Member {id} cannot take the instance id of another member."),

@@ -60,7 +60,7 @@ impl<'a> Update<'a> {
         self.decision.soft.push(Soft::Timer(key, deadline));
     }
 
-    /// Bumps the group epoch, with the other fields of `metadata`.
+    /// Writes `metadata` as the group's metadata record, with the group epoch incremented.
     pub(super) fn bump_epoch(&mut self, metadata: GroupMetadata, kind: EventKind, reason: String) {
         self.metadata = GroupMetadata { epoch: self.group.epoch() + 1, ..metadata };
         self.write(StreamsRecord::Metadata(Some(self.metadata.to_record())));

@@ -232,7 +232,7 @@ fn an_unknown_topic_is_an_error_and_a_partition_that_does_not_exist_is_dropped()
     }
 }
 
-/// A thousand members and ten thousand partitions: first all at once, then one more member.
+/// Times each assignor on a group with 1,000 members and 10,000 partitions: for the initial assignment, and after one more member joins.
 #[test]
 fn a_large_group_is_assigned_quickly() {
     let counts: BTreeMap<Uuid, i32> = (0..100).map(|topic| (Uuid(topic + 2), 100)).collect();
@@ -296,7 +296,8 @@ fn reference_assigns_the_same() {
         let theirs: Vec<&str> = theirs.by_ref().take(ours.len()).collect();
         let mut case = String::new();
         group.text(&mut case);
-        // Kafka's hash set order is arbitrary, and affects the result when several topics are distributed together.
+        // Require identical assignments only where they do not depend on Kafka's arbitrary hash set order, which matters when several
+        // topics are distributed together. Otherwise compare assignment sizes and retained partitions.
         if group.ordered || !group.same || group.assignor.name == "range" {
             assert_eq!(ours, theirs, "{case}");
             equal += 1;
@@ -312,7 +313,7 @@ fn reference_assigns_the_same() {
     assert!(theirs.next().is_none() && equal > 1_000 && similar > 300, "{equal} equal, {similar} similar");
 }
 
-/// Apache Kafka's jars. Panics if they are required and absent.
+/// The directory of Apache Kafka's jars. If it is missing, returns `None`, or panics with `HEADWATER_REQUIRE_REFERENCE=1`.
 pub fn jars() -> Option<PathBuf> {
     let cache = match std::env::var_os("HEADWATER_CACHE") {
         Some(cache) => PathBuf::from(cache),

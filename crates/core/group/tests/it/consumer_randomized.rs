@@ -95,13 +95,13 @@ impl RandomScenario {
 
     fn take(&mut self, outcome: Outcome) {
         for (name, answer) in outcome.answers {
-            // A response may be lost.
             if !self.clients.contains_key(&name) {
                 continue;
             }
             self.client(&name).waits = false;
             if self.next(12) == 0 && self.lives > 0 {
-                // The client keeps its partitions, drops the possibly stale assignment and sends a full request next.
+                // Simulate a lost response: the client keeps its partitions, drops its possibly stale pending assignment, and sends a
+                // full request next.
                 let client = self.client(&name);
                 (client.told, client.wishes) = (None, true);
                 continue;
@@ -173,7 +173,8 @@ impl RandomScenario {
 
     fn consumer(&mut self, name: &str) -> Input {
         let says_all = self.next(3) > 0;
-        // Adopt new partitions now: a client must not report them as unowned and adopt them afterwards.
+        // Take ownership of newly assigned partitions before building the heartbeat, because a client must not report them as unowned and
+        // then start using them.
         if self.clients[name].told.as_ref().is_some_and(|told| self.clients[name].owned.is_subset(told)) {
             self.adopt(name);
         }
@@ -356,7 +357,7 @@ impl RandomScenario {
     fn check(&mut self) {
         let group = self.described();
         if group.error_code != 0 {
-            // The group is classic or deleted, so its epochs start over.
+            // Reset the tracked epochs, because the group was deleted or downgraded to the classic protocol and its epochs start over.
             (self.epoch, self.member_epochs) = (0, BTreeMap::new());
             return;
         }

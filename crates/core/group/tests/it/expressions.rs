@@ -141,7 +141,8 @@ fn reference_takes_the_same_expressions() {
     assert_eq!(theirs.lines().count(), texts.len());
     for (text, theirs) in texts.iter().zip(theirs.lines()) {
         let ours = ours(text);
-        // In RE2/J a repetition directly after flags applies to the item before them. Here it is an error.
+        // Ignore a known difference for patterns with `(?i)`: RE2/J applies a repetition directly after the flags to the preceding item,
+        // whereas Headwater rejects it.
         if ours != theirs && !text.contains("(?i)") {
             different.push(format!("{text}  ours {ours}  theirs {theirs}"));
         }

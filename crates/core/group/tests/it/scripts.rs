@@ -52,7 +52,7 @@ pub struct Player {
     pub reached: BTreeMap<String, Reached>,
 }
 
-/// Words such as `session=6000`, and those without a value.
+/// The arguments of a script command: named ones such as `session=6000`, and positional ones.
 pub struct Words<'a> {
     pub named: BTreeMap<&'a str, &'a str>,
     pub plain: Vec<&'a str>,
@@ -96,7 +96,7 @@ pub fn topic_partition(text: &str) -> (&str, i32) {
     (topic, partition.parse().expect("a partition"))
 }
 
-/// Asks what a group committed for these partitions, or for all.
+/// Builds an OffsetFetch request for the given partitions of a group, or for all of them.
 fn fetch_request(group: &str, places: &[&str], id_of: impl Fn(&str) -> Uuid) -> OffsetFetchRequestGroup {
     let topic = |place: &&str| {
         let (name, partition) = topic_partition(place);
@@ -315,7 +315,7 @@ impl Player {
                 if outcome.refused {
                     return format!("{client} nothing was written, nothing has changed\n");
                 }
-                // Without an initial rebalance delay, the first rebalance completes immediately.
+                // Run the timers that are already due: without an initial rebalance delay, the first rebalance completes immediately.
                 let at_once = world.pass(0);
                 at_once.iter().fold(self.show(&outcome), |text, (_, outcome)| text + &self.show(outcome))
             }

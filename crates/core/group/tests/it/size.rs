@@ -1,5 +1,5 @@
-//! Case T9 at full scale: 100,000 groups, and 10,000 members in one group. No decision may take long, because it blocks other requests
-//! to the shard.
+//! Scale tests (case T9) with 100,000 groups, and with 10,000 members in one group. Every coordinator operation must be fast, because it
+//! blocks other requests to the shard.
 
 use std::time::{Duration, Instant};
 
@@ -102,7 +102,7 @@ fn t9_a_hundred_thousand_groups() {
 fn t9_ten_thousand_members_of_a_consumer_group() {
     let mut watched = TimedWorld::new();
     watched.world.config.consumer.max_size = MEMBERS;
-    // Far fewer partitions than members, because each join hashes the topic metadata.
+    // Use far fewer partitions than members to keep the test fast, because each join hashes the topic metadata.
     watched.world.set_topic("t", 100);
     for number in 0..MEMBERS {
         let (error, ..) = watched.beat(&format!("member-{number:05}"), 0);
@@ -137,7 +137,7 @@ fn t9_ten_thousand_members_of_a_classic_group() {
         matches!(&refused[0].1, Answer::Join(answer) if answer.error_code == ErrorCode::GroupMaxSizeReached.code()),
         "{refused:?}"
     );
-    // Members kept joining, so the initial delay is extended up to the rebalance timeout.
+    // Advance time by the whole rebalance timeout, because the continuous joins have extended the initial rebalance delay that far.
     let begun = Instant::now();
     let answered: usize = watched.world.pass(60_000).iter().map(|(_, outcome)| outcome.answers.len()).sum();
     assert_eq!(answered, MEMBERS, "all are in the first generation");

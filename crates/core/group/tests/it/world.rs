@@ -13,7 +13,7 @@ use crate::asked::Answer;
 /// A log entry.
 #[expect(clippy::large_enum_variant, reason = "nearly every entry is the large one")]
 pub enum Logged {
-    /// A record, and the producer in whose transaction it is.
+    /// A group record in the test log, with the producer id if it was written in a transaction.
     Record(Option<ProducerId>, GroupRecord),
     /// A producer's transaction was committed, or aborted.
     End(ProducerId, bool),

@@ -32,7 +32,8 @@ pub(super) fn control_kind(
 /// A resumable scan over the batches of one segment.
 pub(super) struct Walk {
     pub(super) segment: Arc<Segment>,
-    /// Compaction must not mistake a corrupt offset for the latest one of its key, or hide the corruption among new offset gaps.
+    /// Verifies each batch, so that compaction neither treats a corrupt offset as the latest for its key nor hides the corruption among
+    /// new offset gaps.
     verifier: Verifier,
 }
 
@@ -162,7 +163,7 @@ impl KeyPass {
                 Ok(Some(bytes))
             }
             None => {
-                // Offsets may be missing at the end of a segment.
+                // Advance the offset map to just before the next segment's base offset, because a segment can end with an offset gap.
                 map.set_latest_offset(*next_base + -1);
                 self.at += 1;
                 Ok(Some(0))

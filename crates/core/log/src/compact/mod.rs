@@ -50,7 +50,7 @@ pub struct LastRecord {
     pub epoch: ProducerEpoch,
 }
 
-/// The batch to retain for each producer ID.
+/// The last record of each producer ID, whose batch log compaction must retain.
 pub type LastRecords = BTreeMap<ProducerId, LastRecord>;
 
 /// Gives a running compaction access to the log's current state. Each call is short.
@@ -58,7 +58,7 @@ pub trait LogView {
     /// The last record of each producer in the producer state.
     fn last_records(&self) -> LastRecords;
 
-    /// See [`Log::aborted_transactions`].
+    /// The aborted transactions with records between the offsets `from` and `upper`; see [`Log::aborted_transactions`].
     ///
     /// # Errors
     /// I/O errors.

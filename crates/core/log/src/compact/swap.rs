@@ -12,8 +12,8 @@
 //! | 5    | `.swap` → the final names, synced, listed         |                | the new one                           |
 //! | 6    | claim released                                    | held           | the new one                           |
 //!
-//! The order in step 4 matters: while an old segment exists, so must all later ones. Otherwise a crash could restore a record but not
-//! its tombstone.
+//! The order in which old segments are removed (step 4) matters: while an old segment exists, so must all later ones. Otherwise a crash
+//! could restore a record but not its tombstone.
 //!
 //! Only segments below the recovery point are replaced; see `log/compacted.rs`.
 
@@ -28,7 +28,8 @@ use crate::log::{Log, WithLog};
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 use crate::segment::Segment;
 
-/// The order of file operations. The `.log` comes last, so that its indexes exist once it does.
+/// The order in which a segment's files are swapped after compaction. The `.log` file is last, so that it never exists without its
+/// indexes.
 const KINDS: [FileKind; 4] =
     [FileKind::TransactionIndex, FileKind::TimeIndex, FileKind::Index, FileKind::Log];
 
@@ -71,7 +72,7 @@ impl Replacement {
         let noted =
             if end > compacted_to { note_compacted(self.disk.as_ref(), &self.dir, end) } else { Ok(()) };
         if let Err(error) = noted.and_then(|()| manifest.remove(self.new.base()..end)) {
-            // No segment file has changed yet, so the log stays usable.
+            // Cancel the swap and delete the `.cleaned` files. No live segment file has changed yet, so the log stays usable.
             with_log(&mut |log| log.release(None));
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
             return Err(error);

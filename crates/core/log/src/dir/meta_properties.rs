@@ -117,7 +117,7 @@ mod tests {
         assert!(some.directory_id.is_some());
         let error = MetaProperties::parse(b"version=0\nbroker.id=1\n").unwrap_err();
         assert!(matches!(error, MetaPropertiesError::Key("version")));
-        // A hand-edited file that starts with a byte order mark.
+        // Parsing must accept a hand-edited file that starts with a byte order mark.
         let text = b"\xEF\xBB\xBFcluster.id : a\\:b\r\nnode.id 1\r\nversion=1 \r\n";
         assert_eq!(MetaProperties::parse(text).unwrap().cluster_id, "a:b");
     }

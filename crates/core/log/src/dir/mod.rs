@@ -1,6 +1,6 @@
 //! One log directory: its top-level files, and the scan for partition directories.
 //!
-//! The runtime locks `.lock`, because that needs the operating system.
+//! The runtime, not this module, locks the directory's `.lock` file, because file locking needs the operating system.
 
 mod clean_shutdown;
 mod meta_properties;

@@ -31,7 +31,7 @@ pub(crate) struct IndexFile<E> {
     stored: u32,
     /// The first entry of each block of the file.
     samples: Vec<E>,
-    /// The block that was read last, by its number.
+    /// A read cache: the number and the entries of the most recently read index block.
     block: Option<(u32, Vec<E>)>,
     /// Entries that are not in the file yet.
     tail: Vec<E>,
@@ -125,7 +125,8 @@ impl<E: Entry> IndexFile<E> {
 
     fn read_entries(&mut self, slot: u32, count: u32, mode: ReadMode) -> io::Result<Vec<E>> {
         let mut bytes = vec![0; count as usize * E::SIZE];
-        // If another program has deleted or truncated the file, the missing entries are blank, and the segment rebuilds the index.
+        // Ignore a short read: if another program deleted or truncated the index file, the missing entries stay zeroed, and the segment
+        // rebuilds the index.
         mode.read_at(&**self.open()?, &mut bytes, u64::from(slot) * E::SIZE as u64)?;
         Ok(bytes.chunks_exact(E::SIZE).map(E::decode).collect())
     }
@@ -148,7 +149,7 @@ impl<E: Entry> IndexFile<E> {
         }
     }
 
-    /// How many entries fulfil `before`, which holds for a prefix of them.
+    /// The number of leading index entries that satisfy the predicate `before`, which must hold only for a prefix of the index.
     pub(crate) fn partition_point(&mut self, mode: ReadMode, before: impl Fn(&E) -> bool) -> io::Result<u32> {
         if self.tail.first().is_some_and(&before) {
             return Ok(self.stored + self.tail.partition_point(&before) as u32);

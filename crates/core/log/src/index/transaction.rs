@@ -48,7 +48,7 @@ pub(crate) fn decode(bytes: &[u8], base: Offset) -> Option<Vec<AbortedTransactio
         let after = entries.last().map_or(base + -1, |entry| entry.last_offset);
         let sane = bytes[..2] == VERSION.to_be_bytes()
             && entry.first_offset.0 >= 0
-            // A marker comes after the first record of its transaction.
+            // The abort marker's offset must be greater than the transaction's first offset.
             && entry.first_offset < entry.last_offset
             && entry.last_offset > after
             && entry.last_stable_offset <= entry.last_offset + 1;

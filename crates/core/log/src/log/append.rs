@@ -248,7 +248,8 @@ impl Log {
         }
         let mut expected = self.log_end_offset;
         for header in &headers {
-            // The first batch of an empty log may begin before the fetch offset.
+            // Allow the first batch of an empty log to start below the log end offset, because the fetch offset may fall inside that
+            // batch.
             let overlaps = self.log_end_offset == self.log_start_offset
                 && expected == self.log_end_offset
                 && header.last_offset() >= expected;
@@ -319,7 +320,8 @@ impl Log {
         };
         if let Err((error, cut_failed)) = segment.append(bytes, headers, ahead) {
             if cut_failed {
-                // Do not return the write error, which may be transient: the end of the file is now unknown, even if space is freed.
+                // The rollback failed, so mark the log unusable instead of returning the possibly transient write error: the end of the
+                // file is unknown, even if space is freed.
                 let why = format!("{error}, and the file could not be cut back");
                 self.poison(&why);
                 return Err(LogError::Poisoned(why).into());
@@ -339,7 +341,7 @@ impl Log {
         if !aborted.is_empty()
             && let Err(error) = self.add_aborted(&segment, &aborted)
         {
-            // The abort markers are in the log, but readers of the transaction index would miss them.
+            // Mark the log unusable: the abort markers were appended, but readers of the transaction index would miss them.
             self.poison(&error.to_string());
         }
         Ok(Appended { base_offset: first.base_offset, last_offset: last.last_offset(), max_timestamp })
@@ -379,8 +381,8 @@ impl Log {
         if !roll {
             return Ok(active);
         }
-        // A replica of a compacted log keeps offset gaps inside segments, because recovery treats a gap between segments as lost
-        // writes. A compressed legacy-format batch, which is only ever replicated, has no base offset in its header.
+        // Roll at the log end offset if possible, so that compaction gaps stay inside a segment: recovery treats a gap between segments
+        // as lost writes. Always do so for a replicated legacy-format batch, whose header has no base offset if it is compressed.
         let begin = if fits || first.magic != 2 { self.log_end_offset } else { first.base_offset };
         self.roll_at(begin.max(self.log_end_offset), now_ms)
     }

@@ -30,7 +30,7 @@ impl Log {
     pub fn close(&mut self) -> Result<(), LogError> {
         self.check_poison()?;
         if self.folder_is_missing {
-            // The directory could not be created for lack of space, so the log is empty.
+            // There is nothing to flush: the partition directory could not be created for lack of space, so the log is empty.
             return Ok(());
         }
         self.write_topic_id()?;
@@ -39,7 +39,7 @@ impl Log {
             self.roll(self.active_since_ms)?;
         }
         let Some(active) = self.active().cloned() else {
-            // An empty log needs no sync: any lost file is recreated.
+            // A log without segments needs no sync when it closes, because any file lost in a power failure is recreated.
             return Ok(());
         };
         let dirty = self.is_dirty(SyncKind::Checkpoint) || self.producers.needs_snapshot();

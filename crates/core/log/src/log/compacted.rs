@@ -1,8 +1,8 @@
 //! Log support for compaction: segment access, segment replacement, and the file that records the compacted offset.
 //!
-//! Compaction can be disabled on a topic later. Recovery after a power loss then treats an offset gap between segments above the
-//! recovery point as lost writes, and truncates there. Only segments below the recovery point are compacted, but its checkpoint can be
-//! lost, so the partition directory also records how far the log was compacted.
+//! The compacted offset is stored so that recovery does not mistake compaction gaps for lost writes. If compaction has since been
+//! disabled, recovery after a power loss truncates at any offset gap between segments above the recovery point. Only segments below the
+//! recovery point are compacted, but the recovery point's checkpoint can be lost.
 
 use std::sync::Arc;
 
@@ -91,7 +91,7 @@ impl Log {
         self.claimed
     }
 
-    /// Truncation has to wait until segments that are being replaced are in place.
+    /// Fails while compaction is replacing segments, because truncation must wait until the replacement is complete.
     pub(super) fn check_claim(&self) -> Result<(), LogError> {
         if self.claimed { Err(LogError::Replaced(self.dir.to_string())) } else { Ok(()) }
     }

@@ -1,4 +1,5 @@
-//! Duplicate detection when the producer state alone cannot decide.
+//! Detects duplicate producer batches when the producer state is incomplete, after it was loaded from a snapshot or rebuilt from a
+//! damaged log.
 //!
 //! A snapshot has only each producer's last batch, and a replay skips damaged batches. In both cases a resent batch could be appended
 //! twice, or be rejected as out of order, after which its producer sends it again with a new epoch. So an append whose result
@@ -87,10 +88,10 @@ impl Log {
         Some(search).filter(|it| !it.is_finished())
     }
 
-    /// Records the damaged offsets that the producer state lacks after it was rebuilt.
+    /// Records the offset range of the corrupt batches that were skipped when the producer state was rebuilt.
     pub(super) fn note_unreplayed(&mut self) -> Result<(), LogError> {
         let mut skipped = self.damage();
-        // The snapshot after a segment includes all batches before it.
+        // A producer snapshot at the end of the last damaged segment covers all earlier batches, so the damaged ranges need not be added.
         let next =
             skipped.last().and_then(|last| self.segments.get(self.segment_for(last.offsets.start) + 1));
         if let Some(next) = next
@@ -103,7 +104,7 @@ impl Log {
         Ok(())
     }
 
-    /// Completes the producer state after the last damaged range was repaired.
+    /// Once all corruption is repaired, replays the previously skipped batches into the producer state.
     pub(super) fn replay_repaired(&mut self) -> Result<(), LogError> {
         if let Some(offsets) = self.unreplayed.clone().filter(|_| self.damage().is_empty()) {
             for index in self.segment_for(offsets.start)..=self.segment_for(offsets.end + -1) {
@@ -121,7 +122,7 @@ impl Log {
         self.check_undamaged(last.map_or(Offset::ZERO, |batch| batch.last_offset), unreplayed.end)
     }
 
-    /// Fails if there is damage between two offsets, other than missing batches that will not be repaired.
+    /// Fails if the log has a damaged range that overlaps `start..end`. Missing batches that will not be repaired are ignored.
     fn check_undamaged(&self, start: Offset, end: Offset) -> Result<(), LogError> {
         let mut damage = self.damage().into_iter().filter(|it| !(self.skips_missing && it.is_missing()));
         let found = damage.find(|it| it.offsets.start < end && start < it.offsets.end);
@@ -136,7 +137,7 @@ impl Log {
         let entry = self.producers.get(header.producer_id);
         let entry = entry.filter(|it| !it.is_complete() && it.epoch == header.producer_epoch);
         let Some(oldest) = entry.and_then(|it| it.batches().first().copied()) else { return Ok(None) };
-        // Sequence numbers wrap modulo 2³¹.
+        // Check whether the batch precedes the producer's oldest known batch, allowing for sequence numbers that wrap modulo 2³¹.
         let is_earlier =
             oldest.first_sequence().wrapping_sub(header.base_sequence) & i32::MAX <= i32::MAX / 2;
         if !is_earlier {
@@ -144,7 +145,8 @@ impl Log {
         }
         let found = self.find_earlier_batches(header, oldest.first_offset(), false)?;
         if !found.iter().any(|it| it.has_sequences_of(header)) {
-            // The original may have a corrupt producer id or sequence number.
+            // No duplicate was found, so repeat the search with CRC checks: the original batch may have a corrupt producer id or sequence
+            // number.
             self.find_earlier_batches(header, oldest.first_offset(), true)?;
         }
         let searched_from =

@@ -1,8 +1,8 @@
 //! Rebuilds the leader epoch cache from batches.
 //!
-//! No CRC covers a batch's leader epoch. A damaged one that got into the cache would hide the epochs after it, and a follower with an
-//! epoch from the future could never fetch again. Epochs do not decrease, so a batch that breaks their order is left out. The cache
-//! then disagrees with that batch, which is how the scrub finds it.
+//! The batch CRC does not cover the leader epoch. A corrupt epoch in the cache would hide later epochs, and a follower with too high an
+//! epoch could never fetch again. Epochs never decrease, so an out-of-order epoch is not cached. The background scrub then detects that
+//! batch by its mismatch with the cache.
 
 use std::collections::VecDeque;
 
@@ -10,7 +10,8 @@ use headwater_base::{LeaderEpoch, Offset};
 
 use crate::epochs::LeaderEpochs;
 
-/// Number of later batches that each batch's epoch is compared with. One would not show which of the two is damaged.
+/// The number of later batches that each batch's leader epoch is compared with. A single comparison could not show which of the two
+/// epochs is corrupt.
 const LOOKAHEAD: usize = 2;
 
 pub(super) struct EpochRecovery {
@@ -48,7 +49,7 @@ impl EpochRecovery {
         let lowest = previous.unwrap_or(LeaderEpoch(0));
         let following = || self.undecided.iter().map(|(epoch, _)| *epoch).filter(|epoch| *epoch >= lowest);
         let is_in_order = stored >= lowest && following().max().is_none_or(|highest| stored <= highest);
-        // A damaged batch belongs to the neighbouring epoch from which it differs in the fewest bits.
+        // Replace an out-of-order (corrupt) leader epoch with the neighbouring epoch from which it differs in the fewest bits.
         let neighbours = previous.into_iter().chain(following().next());
         let epoch = if is_in_order {
             Some(stored)

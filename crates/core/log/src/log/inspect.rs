@@ -78,7 +78,7 @@ impl Inspection {
 }
 
 impl Log {
-    /// Plans the scrub of the first closed segment that ends after `from`. It bypasses the page cache.
+    /// Prepares the background verification (scrub) of the first closed segment that ends after `from`. Its reads bypass the page cache.
     ///
     /// # Errors
     /// I/O errors.
@@ -90,7 +90,7 @@ impl Log {
         self.inspection(index, Some(self.disk.clone())).map(Some)
     }
 
-    /// Plans the inspection of the segment that a [`LogError::Corrupt`] names; `None` if it has left the log.
+    /// Prepares a full verification of the segment named in a [`LogError::Corrupt`]; `None` if that segment is no longer in the log.
     ///
     /// # Errors
     /// I/O errors.

@@ -1,4 +1,4 @@
-//! How a partition continues without records that no replica has.
+//! Keeps a partition available after records have been lost on every replica.
 
 use std::ops::Range;
 
@@ -94,8 +94,8 @@ impl Log {
     /// each transaction whose marker may be lost, then empty batches. The leader writes them as a [repair](super::Repair::run), and
     /// the followers repair their logs with them.
     ///
-    /// Returns `None` if those transactions cannot be aborted: the range has too few offsets, or it does not end the segment,
-    /// so that their markers may follow in the segment.
+    /// Returns `None` if the transactions that were open before the lost range cannot be aborted in it: the range has too few offsets for
+    /// the abort markers, or it does not end the segment, so their real markers may still follow.
     ///
     /// # Errors
     /// I/O errors.
@@ -115,24 +115,27 @@ impl Log {
             let Some(producer) = before.get(id).filter(|_| ends_segment && offset < end) else {
                 return Ok(None);
             };
-            // Use the producer's last timestamp, because the current time in the middle of the log would break offset lookups by
-            // timestamp.
+            // Give the abort marker the producer's last timestamp. Using the current time in the middle of the log would break offset
+            // lookups by timestamp.
             batches.extend(self.abort_marker(offset, id, producer, producer.last_timestamp));
             offset = offset + 1;
         }
         while offset < end {
-            // A follower would take a batch that crosses the end of its leader epoch for a divergence.
+            // End each empty batch at a leader epoch boundary, because a follower would treat a batch that crosses one as log
+            // divergence.
             let next_epoch = self.epochs.entries().iter().map(|it| it.start_offset).find(|it| *it > offset);
             let next = next_epoch.map_or(end, |start| start.min(end));
             let epoch = self.epoch_for_offset(offset).unwrap_or(LeaderEpoch::NONE);
-            // Without a timestamp, retention would count the age of the segment from now.
+            // Give the empty batch timestamp 0; without a timestamp, retention would measure the segment's age from the time of the
+            // repair.
             batches.extend(empty_batch_for(offset..next, epoch, 0));
             offset = next;
         }
         Ok(Some(batches))
     }
 
-    /// A consumer's position passes a gap only when it reads a later batch. Without one, it would never reach the log end.
+    /// Appends an empty batch so that consumers can reach the log end: a consumer's position advances past an offset gap only when it
+    /// reads a later batch.
     fn append_empty_batch(&mut self, now_ms: i64) -> Result<(), LogError> {
         let offsets = self.log_end_offset..self.log_end_offset + 1;
         let batch = empty_batch_for(offsets, self.latest_epoch().unwrap_or(LeaderEpoch(0)), now_ms);

@@ -28,7 +28,7 @@ pub(super) struct Inventory {
 }
 
 impl Inventory {
-    /// All segments before this offset were synced.
+    /// The base offset of the last segment in the manifest. All earlier segments were synced.
     pub(super) fn synced_to(&self) -> Offset {
         self.listed.keys().next_back().copied().unwrap_or_default()
     }
@@ -45,7 +45,7 @@ impl Log {
         Arc::clone(&self.manifest)
     }
 
-    /// The current segments, unless compaction is replacing some.
+    /// The list of segments to store in the log's manifest; `None` while compaction is replacing segments.
     pub(super) fn listing(&self) -> Option<Listing> {
         self.manifest.listing(self.shared_segments()).filter(|_| !self.claimed)
     }
@@ -77,7 +77,7 @@ impl Log {
             if is_deleted {
                 self.create_empty_file(&segment)?;
             }
-            // Compaction can leave a segment empty, and then nothing was lost with it.
+            // Report no loss for a segment that the manifest lists as empty, which compaction can produce.
             let was_empty = inventory.listed.get(base).is_some_and(|entry| entry.size == Size::Closed(0));
             if is_last {
                 report.lost_active_segment = is_deleted;
@@ -100,7 +100,8 @@ impl Log {
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))
     }
 
-    /// Records the missing offsets, and what the indexes must contain. Recovery resets the segments, so this runs after it.
+    /// Records each segment's missing offsets and the manifest values against which its indexes are checked. Must run after recovery,
+    /// which resets the segments.
     pub(super) fn apply_inventory(
         &mut self,
         inventory: &Inventory,
@@ -122,8 +123,8 @@ impl Log {
         Ok(())
     }
 
-    /// Derives the transactions of the changed segments again. A segment may be complete because a repair was interrupted at its
-    /// end, or because an operator has restored the file.
+    /// Recomputes the transaction state of segments that differ from the manifest. Such a segment may be complete, because a repair was
+    /// interrupted just before finishing or an operator restored the file.
     pub(super) fn replay_changed_segments(&mut self, inventory: &Inventory) -> Result<(), LogError> {
         for index in 0..self.segments.len().saturating_sub(1) {
             if self.segments[index].missing().is_some() {
@@ -135,8 +136,8 @@ impl Log {
         Ok(())
     }
 
-    /// Corrects what was derived while a closed segment lacked batches: leader epochs, transaction indexes and producer state.
-    /// Usually the snapshot after the segment is older than the loss, and no later segment has to be read.
+    /// Corrects the leader epochs, transaction indexes and producer state that were computed while a closed segment lacked batches.
+    /// Usually the producer snapshot after that segment predates the loss, so no later segment has to be read.
     ///
     /// The snapshots at segment boundaries are corrected instead of deleted, because only they have the sequences of lost batches.
     pub(super) fn replay_completed(&mut self, index: usize) -> Result<(), LogError> {
@@ -185,7 +186,7 @@ impl Log {
         replace_whole(self.disk.as_ref(), &path, &state.snapshot()).map_err(LogError::io(&path))
     }
 
-    /// Applies one segment to the state at its base offset, and corrects its transaction index.
+    /// Replays one segment onto `state`, the producer state at its base offset, and corrects the segment's transaction index.
     fn replay_segment(&self, state: ProducerState, index: usize) -> Result<ProducerState, LogError> {
         let segment = &self.segments[index];
         if let Some(corrupt) =

@@ -70,7 +70,8 @@ pub struct Log {
     epochs_wait: bool,
     producers: ProducerState,
     sync: sync::SyncState,
-    /// Whether the active segment's files may differ from their state after a clean shutdown.
+    /// Whether closing the log must seal and sync the active segment even without unsynced appends, because its files may not be in their
+    /// clean shutdown state.
     unsettled: bool,
     /// Recovery has changed the active segment's length, which a clean shutdown must sync.
     length_is_new: bool,
@@ -84,11 +85,13 @@ pub struct Log {
     set_aside: Vec<SetAside>,
     /// Whether damage was recorded since the log was opened. If not, the segments need not be checked for it.
     may_be_damaged: bool,
-    /// The offsets among which damaged batches were skipped when the producer state was rebuilt.
+    /// The offset range in which damaged batches were skipped while the producer state was rebuilt. Duplicate detection lacks those
+    /// batches.
     unreplayed: Option<Range<Offset>>,
     /// The searches in remote storage that appends have requested.
     batch_searches: Vec<BatchSearch>,
-    /// No other replica can restore the missing batches; see [`Log::accept_losses`].
+    /// Whether batches missing from this log are skipped as permanently lost, because no other replica can restore them; see
+    /// [`Log::accept_losses`].
     skips_missing: bool,
     poisoned: Option<String>,
 }
@@ -183,8 +186,8 @@ impl Log {
         self.epochs_wait |= self.epochs.assign(epoch, self.log_end_offset);
     }
 
-    /// Takes over the epochs of the log that this one is a complete copy of. The copied batches do not show where an epoch started if
-    /// compaction has removed its first ones.
+    /// Copies the leader epoch cache from the log of which this log is a complete copy. The copied batches do not show where an epoch
+    /// started if compaction removed its first batches.
     pub fn copy_epochs_of(&mut self, original: &Log) {
         if self.epochs != original.epochs {
             self.epochs = original.epochs.clone();

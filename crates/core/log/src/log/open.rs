@@ -162,7 +162,8 @@ impl Log {
         log.topic_id = topic_id;
         log.folder_is_missing = true;
         match log.create_folder() {
-            // The first append retries, so a partition created on a full disk starts working once space is freed.
+            // Ignore a transient failure to create the directory: the first append retries, so a partition created on a full disk works
+            // once space is freed.
             Err(error) if error.is_passing() => Ok(log),
             outcome => outcome.map(|()| log),
         }
@@ -232,7 +233,8 @@ impl Log {
         log.find_end(context, trusted, inventory.synced_to(), &mut report)?;
         log.apply_inventory(&inventory, context)?;
         if log.topic_id_written {
-            // `partition.metadata` may be unsynced if the process was killed, or closed the log while it was empty.
+            // Schedule a sync of `partition.metadata` if needed: it may be unsynced if the previous process was killed, or closed the log
+            // while it was empty.
             log.sync.topic_id_found(!log.segments.is_empty());
         }
         if log.epochs.entries().is_empty() {
@@ -240,13 +242,14 @@ impl Log {
             report.rebuilt.retain(|file| !file.ends_with(LEADER_EPOCH_CHECKPOINT));
         }
         log.restart_if_below_log_start(context, &mut report)?;
-        // The last epochs may have no records, as in every idle log written by Apache Kafka.
+        // Drop trailing leader epochs that have no records, as in every idle log written by Apache Kafka. The checkpoint file is updated
+        // at the next append.
         log.epochs_wait = log.epochs.truncate_from_end(log.log_end_offset);
         if log.epochs.truncate_from_start(log.log_start_offset) {
             log.sync.epochs_changed();
         }
         if log.segments.is_empty() && swept.has_snapshots() {
-            // These producer snapshots describe records that were lost in a power failure.
+            // Delete the producer snapshots of a log without segments, because they describe records that were lost in a power failure.
             log.remove_snapshots(|_| true)?;
         }
         log.open_producers(context, &mut report)?;
@@ -271,7 +274,7 @@ impl Log {
         }
         let path = self.path(PARTITION_METADATA);
         let bytes = read_whole(self.disk.as_ref(), &path, MAX_TEXT).map_err(LogError::io(&path))?;
-        // A file that a power loss has torn is written again before the next append.
+        // Ignore a missing or torn `partition.metadata`; it is rewritten before the next append.
         let Some(found) = bytes.and_then(|bytes| parse_partition_metadata(&bytes)) else { return Ok(()) };
         match expected {
             Some(expected) if expected != found => {
@@ -321,14 +324,14 @@ impl Log {
         };
         let entries = bytes.and_then(|bytes| parse_epochs(&bytes).ok());
         if let Some(epochs) = entries.and_then(LeaderEpochs::from_entries) {
-            // An empty epoch checkpoint in a log with segments is the result of an incomplete write.
+            // Do not trust an empty leader epoch checkpoint in a log with segments, because it results from an incomplete write.
             let empty = epochs.entries().is_empty() && !self.segments.is_empty();
             self.epochs = epochs;
             if !empty {
                 return Ok(true);
             }
         }
-        // A recovery that starts at the first batch collects all epochs anyway.
+        // No separate scan for leader epochs is needed if recovery starts at the first batch, because recovery then collects them all.
         let first = self.segments.first().map(|first| first.base());
         let walked = !context.clean_shutdown && first.is_some_and(|first| context.recovery_point <= first);
         if first.is_none() || walked {
@@ -350,7 +353,8 @@ impl Log {
         let Some(active) = self.active().cloned() else {
             self.log_end_offset = self.log_start_offset;
             self.sync = SyncState::starting_at(self.log_end_offset);
-            // This log was never synced, so the partition directory itself may not be durable either.
+            // Include the parent directory in the next sync: this log was never synced, so its partition directory may not be durable
+            // either.
             self.sync.folder_may_be_new();
             return Ok(());
         };
@@ -366,7 +370,7 @@ impl Log {
         } else {
             let mut first = self.segment_for(recovery_point);
             if first > 0 && self.segments[first].base() == recovery_point {
-                // The previous segment's records are durable, but the changes made when it was sealed may not be.
+                // Also recover the previous segment: its records are durable, but the file changes made when it was rolled may not be.
                 first -= 1;
             }
             if epochs_trusted {
@@ -384,7 +388,8 @@ impl Log {
             self.sync.truncated(self.log_end_offset);
             let covered = active.base() < recovery_point && self.log_end_offset <= recovery_point;
             if !covered || !report.is_quiet() {
-                // Data after the recovery point may never have been synced, including directory entries and leader epochs.
+                // Include directory entries and leader epochs in the next sync, because changes after the recovery point may never have
+                // been synced.
                 self.sync.folder_may_be_new();
                 self.sync.names_changed();
                 self.sync.epochs_changed();
@@ -436,7 +441,7 @@ impl Log {
             if next_base.is_some() {
                 segment.seal()?;
                 self.sync.sealed(segment.clone());
-                // The number of segments may exceed the open file limit.
+                // Close each recovered segment, because the number of segments may exceed the open file limit.
                 segment.close()?;
             }
         }

@@ -52,7 +52,7 @@ impl Log {
         Ok(ProducerState::starting_at(first))
     }
 
-    /// The state of the snapshot at exactly `offset`, which is after the first segment's base offset.
+    /// Loads the producer state snapshot at exactly `offset`, if there is one. `offset` must be after the first segment's base offset.
     pub(super) fn snapshot_at(&self, offset: Offset) -> Result<Option<ProducerState>, LogError> {
         Ok(Some(self.newest_snapshot(offset, i64::MIN)?).filter(|state| state.map_end_offset() == offset))
     }
@@ -108,11 +108,12 @@ impl Log {
             return Ok(());
         }
         let end = self.log_end_offset;
-        // Snapshots up to the recovery point are durable. So is the first segment's, synced before earlier segments were deleted.
+        // After a crash, trust only durable producer snapshots: those up to the recovery point, and the first segment's, which was synced
+        // before earlier segments were deleted.
         let first = self.segments[self.segment_for(self.log_start_offset)].base();
         let limit = if context.clean_shutdown { end } else { end.min(context.recovery_point.max(first)) };
         if !context.clean_shutdown {
-            // Later snapshots may describe records that were lost in a power failure.
+            // Delete producer snapshots above the durable limit, because they may describe records that were lost in a power failure.
             self.remove_snapshots(|offset| offset > limit)?;
         }
         let mut state = self.newest_snapshot(limit, context.now_ms)?;
@@ -137,15 +138,16 @@ impl Log {
         self.remove_stray_snapshots()
     }
 
-    /// Replaces the transaction index entries for markers from `from` on. If `power_lost`, an index that reads correctly may be correct
-    /// only in the page cache.
+    /// Replaces the transaction index entries for abort markers at or after `from` with `replayed`. If `power_lost`, even an index that
+    /// reads correctly is not trusted, because it may be correct only in the page cache.
     fn reconcile_transaction_indexes(
         &self,
         from: Offset,
         replayed: &[AbortedTransaction],
         power_lost: bool,
     ) -> Result<(), LogError> {
-        // Include the segment that ends at `from`: it may have had markers that are now truncated.
+        // Also check the segment that ends at `from`, because its transaction index may list abort markers that have since been
+        // truncated.
         for index in self.segment_for(from + -1)..self.segments.len() {
             let segment = &self.segments[index];
             let end = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());

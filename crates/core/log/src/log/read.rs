@@ -30,7 +30,7 @@ pub struct LogSlice {
     pub end_offset_bound: Offset,
 }
 
-/// The result of a read.
+/// The batches that a log read found, and how much more data is available.
 #[derive(Clone, Default)]
 pub struct Found {
     /// The batches that fit the size limit; `None` if the first one does not.
@@ -162,7 +162,8 @@ impl ReadPlan {
         ReadPlan { skips_missing, ..self }
     }
 
-    /// Fails if one of these transactions ends in an incomplete segment: it may count as aborted only because its marker is missing.
+    /// Fails if one of these aborted transactions ends in a segment with missing batches, because it may appear aborted only through the
+    /// loss of its commit marker.
     ///
     /// # Errors
     /// [`LogError::Damaged`], unless the read skips missing batches.
@@ -241,7 +242,7 @@ impl ReadPlan {
             let readable = damage.as_ref().map_or(size, |damage| damage.bytes.start.min(size));
             let Some(first) = segment.locate(self.from, size, mode)?.filter(|it| it.position < readable)
             else {
-                // A batch with a damaged offset must not pass for a gap that compaction left.
+                // No batch was found, so verify the segment's tail: a corrupt batch offset must not be mistaken for a compaction gap.
                 verify(next_base, readable, readable)?;
                 match damage {
                     Some(damage) => return Err(LogError::Damaged(Box::new(damage))),

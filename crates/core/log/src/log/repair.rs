@@ -53,7 +53,8 @@ pub enum Repaired {
 /// The fetched batches that belong in a damaged range.
 struct Patch<'a> {
     bytes: &'a [u8],
-    /// The offset after the fetched batches, if the other replica may have more in the range.
+    /// The offset from which the repair must fetch more batches from the other replica; `None` if the fetched batches cover the damaged
+    /// range.
     continues_at: Option<Offset>,
 }
 
@@ -194,7 +195,8 @@ impl Repair {
         manifest.insert(segment).map(|()| Repaired::Completely)
     }
 
-    /// The damage of the segment after the patch, when the bytes that followed the range start at `new_end`.
+    /// The segment's damaged ranges that remain after the fetched batches are written. `new_end` is the new position of the bytes that
+    /// followed the repaired range.
     fn remaining(&self, patch: &Patch<'_>, new_end: u64) -> Vec<Damage> {
         let Range { start, end } = self.damage.bytes;
         let after_patch = |mut damage: Damage| {
@@ -211,12 +213,13 @@ impl Repair {
 
     fn replace(&self, patch: &Patch<'_>, end_offset: Offset, with_log: WithLog<'_>) -> Result<(), LogError> {
         if end_offset > self.compacted_to {
-            // Compaction on the other replica may have left offset gaps.
+            // Mark the segment as compacted, because the batches fetched from the other replica may have compaction gaps.
             note_compacted(self.disk.as_ref(), &self.dir, end_offset)?;
             with_log(&mut |log| log.set_compacted_to(end_offset));
         }
         let Range { start, end } = self.damage.bytes;
-        // An incomplete patch is inserted before the damaged bytes, which remain to mark the missing offsets.
+        // If the fetched batches cover only part of the damaged range, insert them before the damaged bytes, which remain to mark the
+        // missing offsets.
         let rest = if patch.continues_at.is_some() { start } else { end };
         let (source, size) = (self.segment.file()?, self.segment.size()?);
         let path = format!("{}.tmp", self.damage.file);
@@ -229,7 +232,7 @@ impl Repair {
             target.sync_data()
         });
         if let Err(source) = copied {
-            // If this fails, the next startup removes the temporary file.
+            // Delete the temporary file. If the deletion fails, the next startup removes it.
             let _ = self.disk.remove_file(&path);
             return Err(LogError::Io { path, source });
         }
@@ -242,7 +245,8 @@ impl Repair {
         });
         installed?;
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
-        // The new batches may have other markers. An index entry without its marker would hide later committed records.
+        // Rebuild the transaction index, because the fetched batches may have different markers. An index entry without its abort marker
+        // would hide later committed records.
         let mut rebuilt = Ok(());
         with_log(&mut |log| {
             let index = log.segment_for(self.segment.base());

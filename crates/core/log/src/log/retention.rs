@@ -10,7 +10,7 @@ use crate::error::LogError;
 pub enum Reason {
     /// All records of the segments are older than `retention.ms`.
     Time,
-    /// The log has at least `retention.bytes` without the segments.
+    /// Size-based retention: the log still has at least `retention.bytes` after these segments are deleted.
     Size,
     /// The segments are entirely below the log start offset.
     Start,
@@ -101,7 +101,8 @@ impl Log {
             let largest_timestamp = largest_timestamp.unwrap_or(-1);
             deletable.push(DeletableSegment { base_offset: segment.base(), bytes, largest_timestamp });
         }
-        // The age and size of missing batches are unknown, so their segment is deleted only together with a later one.
+        // If a segment has lost batches, delete it only together with a later complete segment, because the age and size of those batches
+        // are unknown.
         if reason != Reason::Start {
             let last_complete =
                 self.segments[..deletable.len()].iter().rposition(|it| it.missing().is_none());

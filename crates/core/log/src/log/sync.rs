@@ -1,6 +1,7 @@
 //! Tracks which parts of a log are durable, and plans syncs.
 //!
-//! The log itself never waits for a sync: it gives a committer a plan, and the committer reports its completion.
+//! The log itself never waits for a sync. It returns a plan that lists the files to sync; the caller runs the plan and reports its
+//! completion.
 //!
 //! - [`SyncKind::Data`] makes appended records durable: it syncs the `.log` files, and the directory if a file is new.
 //! - [`SyncKind::Checkpoint`] also syncs indexes, producer snapshots and leader epochs, which startup trusts without checking. Only
@@ -52,13 +53,13 @@ impl SyncPlan {
         self.end_offset
     }
 
-    /// Bytes appended since the previous plan; 0 for a checkpoint.
+    /// The bytes appended to the log since the previous sync was planned; 0 for a checkpoint sync.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// Adds all files of a segment to the plan, unless they are already included.
+    /// Adds a segment's files to those that will be synced, unless they are already included.
     pub(super) fn add_segment(&mut self, segment: &Arc<Segment>) {
         if !self.segments.iter().any(|known| Arc::ptr_eq(known, segment)) {
             self.segments.push(segment.clone());
@@ -88,7 +89,8 @@ impl SyncPlan {
         for (path, bytes) in &self.replace {
             replace_whole(disk, path, bytes)?;
         }
-        // A lack of descriptors can only come from opening the directory, not from the sync, so that error may be retried.
+        // Treat directory sync errors as permanent, except for running out of file descriptors: that error comes from opening the
+        // directory, so it is safe to retry.
         let failed = |error| if lacks_descriptor(&error) { error } else { into_permanent(error) };
         self.dirs.iter().try_for_each(|dir| disk.sync_dir(dir).map_err(failed))?;
         self.listing.as_ref().map_or(Ok(()), Listing::store).map_err(LogError::into_io)
@@ -98,7 +100,7 @@ impl SyncPlan {
 /// Tracks the unsynced changes of a log.
 #[derive(Default)]
 pub(super) struct SyncState {
-    /// Records below this offset are durable.
+    /// The offset below which all records are durable.
     durable: Offset,
     /// Everything below this offset is durable, including indexes.
     recovery_point: Offset,
@@ -111,7 +113,7 @@ pub(super) struct SyncState {
     folder_is_new: bool,
     /// Number of truncations. A plan made before a truncation must not mark later appends as durable.
     truncations: u64,
-    /// The snapshot of the last checkpoint, and those written since.
+    /// The offsets of the producer state snapshot of the last checkpoint, and of the snapshots written since.
     snapshots: Vec<Offset>,
     topic_id_is_new: bool,
     /// Segments sealed since the last sync, and since the last checkpoint. Sealing may truncate preallocated space and write index
@@ -124,12 +126,13 @@ pub(super) struct SyncState {
     usual_step: Option<u64>,
 }
 
-/// The maximum size of a small sync. Writing this much twice (zeros, then data) costs less than a file system journal commit.
+/// The largest typical number of bytes per sync for which the segment is pre-filled with zeros. Writing this much twice (zeros, then
+/// data) costs less than a file system journal commit.
 const SMALL_STEP: u64 = 80 << 10;
 /// Caps one sync's contribution to the moving average, so that a single large sync has no lasting effect.
 const LARGE_STEP: u64 = 8 * SMALL_STEP;
 
-/// A sealed segment with the value of the seal counter after it was sealed.
+/// A segment that is no longer active, with a sequence number that orders it among the log's segment rolls.
 type Sealed = (u64, Arc<Segment>);
 
 impl SyncState {
@@ -218,7 +221,7 @@ impl SyncState {
         self.sealed_since_checkpoint.retain(|(_, segment)| segment.base() < end_offset);
     }
 
-    /// Segments that are no longer part of the log need no sync.
+    /// Drops the pending syncs of deleted segments, those with a base offset below `log_start`.
     pub(super) fn deleted(&mut self, log_start: Offset) {
         self.sealed.retain(|(_, segment)| segment.base() >= log_start);
         self.sealed_since_checkpoint.retain(|(_, segment)| segment.base() >= log_start);
@@ -372,7 +375,7 @@ impl Log {
         for offset in std::mem::replace(&mut self.sync.snapshots, keep.into_iter().collect()) {
             let of_segment = self.segments.binary_search_by_key(&offset, |segment| segment.base()).is_ok();
             if !of_segment {
-                // If this fails, the next startup deletes the snapshot.
+                // Ignore a failure to delete the old producer snapshot; the next startup deletes it.
                 let _ = self.remove_if_there(&self.path(&file_name(offset, FileKind::Snapshot)));
             }
         }

@@ -14,8 +14,8 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 
 impl Log {
-    /// Moves the log out, so that it can be truncated to `offset` without blocking other threads. The substitute left in `self` has no
-    /// records, rejects changes, and reports an upper bound of the new log end offset.
+    /// Takes the log out of `self`, so that it can be truncated to `offset` without blocking other threads. A substitute log remains,
+    /// which has no records, rejects changes, and reports an upper bound of the new log end offset.
     #[must_use]
     pub fn lend(&mut self, offset: Offset) -> Log {
         let mut rest = Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.active_since_ms);
@@ -28,7 +28,7 @@ impl Log {
         std::mem::replace(self, rest)
     }
 
-    /// The first offset from `offset` on at which a truncation cuts no batch in two.
+    /// The first batch boundary at or after `offset`, where a truncation would not split a batch.
     ///
     /// # Errors
     /// I/O errors.
@@ -50,7 +50,8 @@ impl Log {
         self.truncate(offset, None, now_ms)
     }
 
-    /// As [`Log::truncate_to`], but the removed batches are first set aside in files of this kind; see [`Log::set_aside`].
+    /// Truncates like [`Log::truncate_to`], but first saves the removed batches in backup files of the given kind; see
+    /// [`Log::set_aside`].
     ///
     /// # Errors
     /// I/O errors. If there is no space to copy the truncated part of a segment, the log is unchanged.
@@ -79,7 +80,7 @@ impl Log {
         // Find the truncation point and save the removed batches before changing the log: the lookup may find damage, and the copy may
         // run out of space.
         let keep = match (self.segments[last].cut_point(offset)?, aside) {
-            // A whole segment is renamed instead of copied.
+            // If the truncation removes the whole segment, preserve its data by renaming the file instead of copying it.
             (Some((0, _)), Some(_)) if last == 0 => {
                 return self.truncate_all(self.segments[0].base(), aside, now_ms);
             }
@@ -210,7 +211,7 @@ impl Log {
     /// Deletes a segment's files. The `.log` is deleted first and durably, so that segments disappear in order even in a crash; the
     /// next startup removes orphaned indexes.
     fn remove_segment(&self, segment: &Segment) -> Result<(), LogError> {
-        // A new segment may soon reuse these file names.
+        // Stop the segment from reopening its files, because a new segment may soon reuse their names.
         segment.retire();
         self.remove_if_there(&segment.path(FileKind::Log))?;
         self.remove_indexes(segment)

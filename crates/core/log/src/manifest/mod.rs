@@ -3,7 +3,8 @@
 //! A segment is listed after it is durable, and removed from the list, durably, before retention, compaction or truncation changes its
 //! file. After any crash the manifest therefore lists only files that exist, and a difference is damage (`log/missing.rs`).
 //!
-//! The file is written without the log's lock. A version number keeps a delayed [`Listing`] from undoing a later change.
+//! The manifest is written without holding the log's lock. A version number prevents an outdated segment list ([`Listing`]) from
+//! overwriting a newer one.
 
 mod format;
 
@@ -46,7 +47,7 @@ struct Stored {
     version: u64,
 }
 
-/// The segments of a log at one moment, to be stored once they are durable.
+/// A snapshot of a log's segment list, to be written to the manifest file once those segments are durable.
 pub(crate) struct Listing {
     manifest: Arc<Manifest>,
     segments: Arc<Vec<Arc<Segment>>>,
@@ -110,7 +111,7 @@ impl Manifest {
         stored.version = self.version.fetch_add(1, Ordering::AcqRel) + 1;
         let mut entries = stored.entries.clone();
         change(&mut entries);
-        // Unchanged entries are written too: a killed process may not have synced its rename.
+        // Rewrite the manifest even if its entries are unchanged, because a killed process may not have synced its rename of the file.
         if entries.is_empty() && stored.entries.is_empty() {
             Ok(())
         } else {
@@ -126,7 +127,7 @@ impl Manifest {
         }
     }
 
-    /// Lists a closed, durable segment. If that fails for lack of a resource, the next sync lists it.
+    /// Adds a closed, durable segment to the manifest. If the write fails from resource exhaustion, the next sync adds it.
     pub(crate) fn insert(&self, segment: &Segment) -> Result<(), LogError> {
         let entry = segment.manifest_entry(false);
         unless_temporary(
@@ -150,7 +151,8 @@ impl Manifest {
         self.disk.sync_dir(&self.dir).map_err(failed).map_err(LogError::io(&self.dir))
     }
 
-    /// Atomically replaces the file. The caller syncs the directory: unlike these steps, that must not be retried.
+    /// Atomically replaces the manifest file. The caller syncs the directory separately, because a failed replacement may be retried but
+    /// a failed directory sync must not.
     fn replace(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
         let temporary = format!("{path}.tmp");
         let file = self.disk.open(&temporary, OpenMode::Create)?;

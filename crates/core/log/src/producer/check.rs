@@ -25,7 +25,7 @@ pub enum Origin {
     Client,
     /// A coordinator of this node, or a transaction marker: epochs are checked, sequences are not.
     Coordinator,
-    /// The leader of the partition or of the quorum: it has checked everything.
+    /// Batches replicated from the partition leader or KRaft leader, which has already validated them.
     Replication,
 }
 
@@ -37,7 +37,7 @@ pub enum ProducerError {
     InvalidProducerEpoch {
         /// The producer of the batch.
         producer_id: ProducerId,
-        /// The offset that the batch would have had.
+        /// The offset at which the rejected batch would have been appended.
         offset: Offset,
         /// The producer epoch in the batch.
         epoch: ProducerEpoch,
@@ -56,21 +56,21 @@ pub enum ProducerError {
         sequence: i32,
         /// Last sequence number that was appended, −1 when none of this epoch was.
         current: i32,
-        /// Epoch of the batch and the newest epoch, when the batch begins a new one.
+        /// The batch's producer epoch and the current producer epoch, if the batch starts a new epoch.
         new_epoch: Option<(ProducerEpoch, ProducerEpoch)>,
     },
     /// INVALID_TXN_STATE: the producer sent a non-transactional batch during a transaction.
     InvalidTransactionState {
         /// The producer of the batch.
         producer_id: ProducerId,
-        /// The offset that the batch would have had.
+        /// The offset at which the rejected batch would have been appended.
         offset: Offset,
     },
     /// TRANSACTION_COORDINATOR_FENCED: the marker has a stale coordinator epoch.
     CoordinatorFenced {
         /// The producer of the transaction.
         producer_id: ProducerId,
-        /// The offset that the marker would have had.
+        /// The offset at which the rejected transaction marker would have been appended.
         offset: Offset,
         /// The coordinator epoch in the marker.
         coordinator_epoch: i32,
@@ -81,7 +81,7 @@ pub enum ProducerError {
     MalformedMarker {
         /// The producer of the batch.
         producer_id: ProducerId,
-        /// The offset that the batch would have had.
+        /// The offset at which the rejected batch would have been appended.
         offset: Offset,
     },
 }

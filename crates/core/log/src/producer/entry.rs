@@ -46,7 +46,7 @@ impl BatchMetadata {
     pub fn first_sequence(&self) -> i32 {
         let first = self.last_sequence.wrapping_sub(self.offset_delta);
         if self.last_sequence < self.offset_delta {
-            // Sequence numbers wrap modulo 2³¹, not 2³².
+            // The sequence numbers wrapped around within this batch. They wrap modulo 2³¹, not 2³².
             i32::MAX.wrapping_sub(self.offset_delta.wrapping_sub(self.last_sequence)).wrapping_add(1)
         } else {
             first
@@ -116,7 +116,7 @@ impl ProducerEntry {
         }
     }
 
-    /// Records that the log may have batches of the current epoch that this entry lacks.
+    /// Marks this producer state as incomplete: the log may contain further batches from the producer's current epoch.
     pub(super) fn set_incomplete(&mut self) {
         self.complete = false;
     }

@@ -21,7 +21,7 @@ pub struct ProducerState {
     ongoing: BTreeMap<Offset, ProducerId>,
     /// Ended transactions by first offset, with the marker's offset, until the high watermark has passed the marker.
     unreplicated: BTreeMap<Offset, Offset>,
-    /// All batches before this offset are in the state.
+    /// The offset up to which (exclusive) the log's batches have been applied to the producer state.
     map_end_offset: Offset,
     /// Offset of the newest snapshot that is written or was loaded.
     snapshot_offset: Offset,
@@ -66,7 +66,7 @@ impl ProducerState {
         self.producers.is_empty()
     }
 
-    /// All batches before this offset are in the state.
+    /// The offset up to which (exclusive) the log's batches have been applied to the producer state.
     #[must_use]
     pub fn map_end_offset(&self) -> Offset {
         self.map_end_offset
@@ -169,13 +169,14 @@ impl ProducerState {
     }
 
     fn last_stable_offset_after(&self, completed: &CompletedTransaction) -> Offset {
-        // A follower appends many batches at once, so the open transactions can include some that start after this marker.
+        // Consider only open transactions that start before this marker: a follower appends many batches at once, so later ones may
+        // already be tracked.
         let mut before = self.ongoing.range(..completed.last_offset).map(|(first, _)| *first);
         before.find(|first| *first != completed.first_offset).unwrap_or(completed.last_offset + 1)
     }
 
-    /// Continues after missing batches, with the snapshot from their end if there is one. A transaction whose marker may be missing
-    /// is returned as aborted, at one of the missing offsets.
+    /// Advances the producer state past a range of lost batches, using the snapshot at its end if there is one. Transactions whose
+    /// markers may be lost are returned as aborted at offsets in that range.
     pub(crate) fn skip_missing(
         &mut self,
         missing: Range<Offset>,
@@ -199,7 +200,8 @@ impl ProducerState {
             .collect()
     }
 
-    /// Whether this state has the open transactions of `other`, and its last batches from offset `from` on.
+    /// Whether this producer state has the same open transactions as `other`, and the same last batch for each producer that wrote at or
+    /// after offset `from`.
     pub(crate) fn includes(&self, other: &ProducerState, from: Offset) -> bool {
         let last_offset = |entry: &ProducerEntry| entry.last_batch().map(|batch| batch.last_offset);
         let mut recent = other.iter().filter(|(_, entry)| last_offset(entry) >= Some(from));

@@ -50,7 +50,7 @@ pub fn encode<'a>(producers: impl ExactSizeIterator<Item = (ProducerId, &'a Prod
     out
 }
 
-/// Takes `N` bytes off the front; the caller has checked that they are there.
+/// Removes and returns the first `N` bytes. Panics if there are fewer, so the caller must check the length.
 fn take<const N: usize>(bytes: &mut &[u8]) -> [u8; N] {
     let (head, rest) = bytes.split_first_chunk::<N>().expect("the length was checked");
     *bytes = rest;

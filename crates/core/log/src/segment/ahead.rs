@@ -24,7 +24,7 @@ pub(crate) struct Preallocation {
     pub(crate) zeros: u64,
     /// Maximum step size in bytes for reserving blocks; 0 disables it.
     pub(crate) reserve: u64,
-    /// The file position beyond which only `preallocate` allocates space.
+    /// The file position up to which zeros are written or blocks are reserved ahead of appends. It does not limit `preallocate`.
     pub(crate) limit: u64,
 }
 
@@ -70,13 +70,15 @@ impl Segment {
         if made.is_ok() {
             return Ok(());
         }
-        // The records may still fit even though the preallocation did not. Disable it, or every append would retry on a full disk.
+        // Disable preallocation after it fails, or every append would retry it on a full disk. The append continues, because the records
+        // may still fit.
         state.no_headroom = true;
         (state.allocated, state.reserved) = (position, 0);
         file.truncate(position).map_err(|source| (self.failed(FileKind::Log)(source), true))
     }
 
-    /// Reserves half the segment's current size, capped at a small share of the free space: a thousand logs may reserve at once.
+    /// Preallocates disk blocks after the segment's end: half its current size, but at most a small fraction of the free space, because a
+    /// thousand logs may preallocate at once.
     fn reserve(
         &self,
         file: &Arc<dyn DiskFile>,

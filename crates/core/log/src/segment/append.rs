@@ -47,7 +47,8 @@ impl Segment {
             self.note(&mut state, Located { position, header: *header });
             position += header.size() as u64;
         }
-        // An index entry that cannot be written now stays in memory; seal and checkpoint report it.
+        // Flush full index buffers and ignore errors: unwritten entries stay in memory, and the next segment roll or checkpoint reports
+        // the error.
         let full = |state: &State| state.offsets.as_ref().is_some_and(|offsets| offsets.wants_flush());
         if full(&state) {
             let _ = self.flush_indexes(&mut state);

@@ -22,12 +22,12 @@ pub(crate) struct Entry {
     pub(crate) transaction_index: Checksum,
 }
 
-/// The size of a `.log` file.
+/// The expected size of a segment's `.log` file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Size {
     /// The segment is active, so its file must exist but may grow.
     Active,
-    /// The file has exactly this many bytes.
+    /// The segment is closed, and its `.log` file must have exactly this many bytes.
     Closed(u64),
     /// Batches are missing at the end of the file.
     Incomplete,
@@ -40,12 +40,14 @@ impl Entry {
     }
 }
 
-/// A segment's values from the manifest. An index that contradicts them is rebuilt from the batches.
+/// A segment's maximum timestamp and transaction index checksum as stored in the log's manifest. An index that contradicts them is
+/// rebuilt from the batches.
 #[derive(Default)]
 pub(super) struct Expected {
     pub(super) max_timestamp: Option<i64>,
     pub(super) transaction_index: Option<Checksum>,
-    /// Recovery replaces the entries for markers from this offset on, so they need no checksum.
+    /// The offset from which log recovery rebuilds the transaction index. Entries for markers at or after it need not match the stored
+    /// checksum.
     recovered_from: Option<Offset>,
 }
 
@@ -60,7 +62,8 @@ impl Expected {
 }
 
 impl State {
-    /// Whether the transaction index is used although it has no checksum. A rebuild would skip the markers in a corrupt range.
+    /// Whether to keep using a transaction index that has no checksum instead of rebuilding it. True if the segment has a corrupt range,
+    /// whose transaction markers a rebuild would miss.
     pub(super) fn keeps_unverified_transactions(&self) -> bool {
         self.expected.transaction_index.is_some_and(|checksum| checksum.len == 0)
             && self.damage.iter().any(|damage| !damage.is_missing())
@@ -112,7 +115,7 @@ impl Segment {
         self.lock().damage.last().filter(|damage| damage.is_missing()).map(|damage| damage.offsets.clone())
     }
 
-    /// Replaces [`Segment::missing`]. An empty range means that the segment is complete.
+    /// Sets the offset range that this segment has lost (see [`Segment::missing`]). An empty range means that the segment is complete.
     pub(crate) fn set_missing(&self, offsets: Range<Offset>) -> Result<(), LogError> {
         let size = self.size()?;
         let mut damage = self.damage();
@@ -125,7 +128,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Truncates the file after its last valid batch, and returns the offset after that batch and the copy of what followed.
+    /// Truncates the segment after its last valid batch. Returns the offset after that batch, and the backup file with the removed bytes,
+    /// if any.
     pub(crate) fn keep_valid_prefix(&self, now_ms: i64) -> Result<(Offset, Option<SetAside>), LogError> {
         let file = self.batches_file()?;
         let size = self.size()?;
@@ -137,7 +141,7 @@ impl Segment {
         Ok((scan.expected(), aside))
     }
 
-    /// Makes the file of a closed segment end with `batches` at `position`, durably.
+    /// Truncates a closed segment's file at `position`, appends `batches`, and syncs it.
     pub(crate) fn replace_tail(&self, position: u64, batches: &[u8]) -> Result<(), LogError> {
         let file = self.batches_file()?;
         let written = file.truncate(position).and_then(|()| file.write_at(batches, position));

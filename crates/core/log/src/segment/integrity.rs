@@ -20,9 +20,9 @@ use crate::disk::ReadMode;
 use crate::error::LogError;
 use crate::names::FileKind;
 
-/// Up to this size, a range is verified completely even by a read that must not wait.
+/// The largest byte range that is fully verified, including CRCs, even by a non-blocking read.
 const SMALL_RANGE_BYTES: u64 = 64 << 10;
-/// From this size on, batches are skipped with one read per header.
+/// The batch size from which a header-only verification reads each header separately and skips the record data.
 const SPARSE_BATCH_BYTES: usize = 4 << 10;
 const CHUNK_BYTES: u64 = 256 << 10;
 
@@ -31,7 +31,7 @@ const CHUNK_BYTES: u64 = 256 << 10;
 pub enum Verification {
     /// The log verifies nothing, because the reader verifies the batches.
     None,
-    /// Verifies older batches more thoroughly, and recent appends not at all.
+    /// The log verifies batches on read according to their age: older ones more thoroughly, and recently appended ones not at all.
     ByAge,
     /// Verifies the header and CRC of every batch.
     Full,
@@ -90,10 +90,11 @@ impl Segment {
         self.lock().distrust_indexes();
     }
 
-    /// Verifies the batches in `bytes`, which a lookup found. `gap` goes from the offset that was looked up to the first one found.
+    /// Verifies the batches in the byte range `bytes`, which an offset lookup returned. `gap` is the range from the requested offset to
+    /// the first offset found.
     ///
-    /// The batches that the lookup passed and the header after the range are verified too: damage there can hide records or misplace
-    /// the end of the range.
+    /// Also verifies the batches that the offset lookup skipped and the header after the range, because corruption there can hide records
+    /// or misplace the end of the range.
     pub(crate) fn verify(
         &self,
         gap: Range<Offset>,
@@ -120,7 +121,8 @@ impl Segment {
         let mut verifier = Verifier::new(scan, self.base, bounds, known);
         while verifier.position() <= bytes.end {
             let position = verifier.position();
-            // A gap may come from a damaged record count in the batch before it.
+            // If the lookup found an offset gap, also check the CRCs of the preceding batches, because a corrupt record count can cause
+            // such a gap.
             let with_crc =
                 if position < bytes.start { !gap.is_empty() } else { !is_large && position < bytes.end };
             match verifier.next(with_crc).map_err(self.failed(FileKind::Log))? {
@@ -136,7 +138,8 @@ impl Segment {
 }
 
 impl State {
-    /// The indexes may describe batches that are now skipped, or lack repaired ones, so their next use rebuilds them.
+    /// Replaces the segment's damaged ranges and marks its indexes for a rebuild, because they may refer to batches that are now skipped
+    /// or lack repaired ones.
     fn set_damage(&mut self, damage: Vec<Damage>) {
         self.damage = damage;
         self.distrust_indexes();

@@ -74,7 +74,7 @@ impl Segment {
         }
         let entry = self.floor_entry(state, target, mode)?;
         let start = entry.map_or(0, |entry| u64::from(entry.position));
-        // The first batch is never indexed, so an entry with position 0 comes from a zeroed or truncated index file.
+        // Treat an index entry with position 0 as invalid: the first batch is never indexed, so the index file was zeroed or truncated.
         if entry.is_some() && start == 0 {
             return Ok(None);
         }
@@ -84,7 +84,8 @@ impl Segment {
         loop {
             match scan.next().map_err(self.failed(FileKind::Log))? {
                 None => {
-                    // An entry that points past the end would hide all batches after its offset.
+                    // Validate the index entry before reporting that there is no batch: an entry that points past the end of the segment
+                    // would hide all later batches.
                     let matches = entry.map_or(Ok(true), |entry| self.entry_matches(state, entry, mode))?;
                     return Ok(matches.then_some(None));
                 }
@@ -146,8 +147,8 @@ impl Segment {
 
     /// The largest known batch boundary up to position `limit`. `start` must be a batch boundary.
     ///
-    /// Uses the last offset index entry within the limit, which may be slightly less than would fit. If there is no entry after
-    /// `start`, scans the batch headers.
+    /// The batch boundary comes from the last offset index entry within `limit`, so it may be slightly before the largest one that fits.
+    /// If the index has no entry after `start`, the batch headers are scanned.
     pub(crate) fn aligned_end(&self, start: u64, limit: u64, mode: ReadMode) -> Result<u64, LogError> {
         let (file, indexed) = {
             let mut state = self.lock();
@@ -199,7 +200,7 @@ impl Segment {
         let mode = ReadMode::MayWait;
         self.load_tail(&mut state, mode)?;
         if state.recent.is_empty() && end > 0 && !self.walk_tail(&mut state, mode)? {
-            // The segment was closed after its indexes were loaded, and they no longer match the batches.
+            // Rebuild the indexes: the segment was closed after they were loaded, and they no longer match its batches.
             self.rebuild_indexes(&mut state, mode)?;
         }
         Ok(state.recent.back().map_or(self.base, |last| last.header.next_offset())).inspect(|_| {

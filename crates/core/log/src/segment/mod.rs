@@ -36,7 +36,7 @@ use crate::producer::AbortedTransaction;
 pub(crate) use ahead::Preallocation;
 pub(crate) use scan::Located;
 
-/// A timestamp and the offset that has it.
+/// A record's timestamp and offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimestampOffset {
     /// The timestamp in milliseconds.
@@ -82,13 +82,13 @@ pub(crate) struct State {
     /// The largest timestamp of the first batch, once known.
     first_timestamp: Option<i64>,
     recent: VecDeque<Located>,
-    /// Consecutive batches at the last lookup, cached because a reader usually fetches the next ones.
+    /// The locations of the consecutive batches found by the last lookup, cached because a reader usually fetches those batches next.
     seen: Vec<Located>,
-    /// The manifest's values, against which the index files are checked when they are read.
+    /// This segment's entry in the log's manifest file, against which its index files are checked when they are read.
     expected: expected::Expected,
     /// Ranges that failed verification, in file order.
     damage: Vec<Damage>,
-    /// The index files do not match what is known about damage.
+    /// Whether the segment's index files must be rebuilt, because they do not reflect the currently known damaged ranges.
     indexes_outdated: bool,
     /// This process created the segment, so it has checked the CRC of every batch.
     is_own: bool,
@@ -124,7 +124,8 @@ impl Segment {
             let path = segment.path(FileKind::Log);
             let file = segment.disk.open(&path, OpenMode::Create).map_err(LogError::io(&path))?;
             if !file.is_empty().map_err(LogError::io(&path))? {
-                // The contents are left over from a failed attempt or a power loss, and nothing refers to them.
+                // Truncate the existing file: its contents are left over from a failed attempt or a power loss, and nothing refers to
+                // them.
                 file.truncate(0).map_err(LogError::io(&path))?;
             }
             state.log = Some(file);

@@ -92,7 +92,8 @@ impl Segment {
             };
             let header = &located.header;
             let fits = match entry.take() {
-                // When this batch was indexed, the time index received the largest timestamp up to and including it.
+                // An indexed batch must match its offset index entry, and its timestamp must not exceed the time index's maximum, which
+                // was updated when the batch was indexed.
                 Some(entry) => {
                     header.last_offset() == self.base + i64::from(entry.relative_offset)
                         && header.max_timestamp <= max.timestamp
@@ -169,8 +170,8 @@ impl Segment {
         Ok(state.aborted.get_or_insert_default())
     }
 
-    /// Collects the aborted transactions with records from `from` on and before `upper`. True when no later segment can
-    /// have more of them. `None` as for [`Segment::aborted`].
+    /// Collects the aborted transactions with records in `from..upper`. Returns true if no later segment can have more, and `None` if the
+    /// transaction index is missing or invalid; see [`Segment::aborted`].
     pub(crate) fn collect_aborted(
         &self,
         from: Offset,
@@ -267,7 +268,7 @@ impl State {
         self.seen = Vec::new();
     }
 
-    /// Empty indexes, to be filled by a walk from the first batch on.
+    /// Resets the offset and time indexes to empty, so that a scan from the first batch can rebuild them.
     pub(super) fn start_indexes(&mut self, segment: &Segment) {
         self.offsets = Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::Index)));
         self.times = Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::TimeIndex)));

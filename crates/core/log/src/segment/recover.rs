@@ -10,8 +10,8 @@
 //!   may be missing in the middle and leave zeroed sectors. No later data was then acknowledged as durable, and the segment is
 //!   truncated. Without a zeroed sector, or if one flipped bit explains the invalid batch, it is still damage.
 //!
-//! An offset gap between two segments is neither: compaction leaves such gaps, and its progress may be unknown. Gaps count as lost
-//! writes only in a log that was never compacted.
+//! An offset gap between two segments is neither a torn write nor corruption: compaction leaves such gaps, and its progress may be
+//! unknown. Gaps count as lost writes only in a log that was never compacted.
 
 use std::io;
 use std::ops::Range;
@@ -97,7 +97,8 @@ pub(crate) struct Recovered {
 }
 
 impl Segment {
-    /// Recovers the segment as described in the module docs. Calls `see` for every scanned batch.
+    /// Recovers the segment after an unclean shutdown: verifies its batches and truncates a torn tail. Calls `see` for every scanned
+    /// batch.
     pub(crate) fn recover(
         &self,
         task: &RecoveryParams,
@@ -134,11 +135,12 @@ impl Segment {
         let mut set_aside = None;
         let (cut, room) = match broken {
             Some(broken) => {
-                // The tail may be unused preallocated space, or the file length may have reached the disk before the data. It can be a
-                // gigabyte, and checking for zeros is much faster than searching for batches.
+                // Check first whether the tail is all zeros, as after preallocation or if the file length reached the disk before the
+                // data. The tail can be a gigabyte, and this check is much faster than searching for batches.
                 let padding = is_zero(&file, position, len).map_err(self.failed(FileKind::Log))?;
                 if padding && task.next_base.is_none() && !ends_inside_batch(&broken) {
-                    // Keep the zeros: no data was lost, and no stale bytes can reappear among later appends.
+                    // Keep the trailing zeros as preallocated space: no data was lost, and no stale bytes can reappear among later
+                    // appends.
                     (None, len)
                 } else {
                     let mut cut = self.judge(&file, task, position..len, padding, end_offset, &broken)?;
@@ -158,7 +160,7 @@ impl Segment {
             cut,
             set_aside,
             scanned: position - start,
-            // The indexes of a short segment have no entries, so its scan does not count as a rebuild.
+            // Report an index rebuild only if the offset index now has entries. A short segment's indexes are normally empty.
             rebuilt: rebuilt && state.offsets.as_ref().is_some_and(|offsets| offsets.len() > 0),
         })
     }
@@ -223,7 +225,8 @@ impl Segment {
             },
             None => TimestampOffset { timestamp: -1, offset: self.base },
         };
-        // The time index must cover the timestamp of every indexed batch. A zero-filled time index does not.
+        // Scan the whole segment if the indexed batch has a later timestamp than the time index records, as happens with a zero-filled
+        // time index.
         if located.header.max_timestamp > max.timestamp {
             return Ok(None);
         }
@@ -265,7 +268,8 @@ impl Segment {
         let Range { start: position, end: len } = tail;
         let follows =
             if padding { None } else { next_valid(file, position + 1, len, expected).map_err(failed())? };
-        // Trailing zeros may be padding or lost records. Lost records show only as an offset gap before the next segment.
+        // Decide whether the segment's trailing zeros are padding or lost records. Lost records can be detected only by an offset gap
+        // before the next segment.
         let may_end_here = task.is_settled() || (task.power_lost && !task.gapless);
         let complete = padding && (task.next_base == Some(expected) || may_end_here);
         let beyond_hole = follows.is_some() || (task.next_base.is_some() && !complete);
@@ -274,7 +278,8 @@ impl Segment {
             let zeros = task.power_lost
                 && !task.is_settled()
                 && has_hole(file, position..hole_end, follows.is_none(), expected).map_err(failed())?;
-            // A file that ends inside a batch lost its length update together with the unsynced data.
+            // After a power loss, treat a file that ends inside a batch as a lost write: its length update was lost with the unsynced
+            // data.
             let shortened =
                 task.power_lost && !task.is_settled() && follows.is_none() && ends_inside_batch(broken);
             if !zeros && !shortened {
@@ -296,7 +301,7 @@ impl Segment {
         })
     }
 
-    /// Sets aside the bytes that will be truncated. A full disk fails recovery only if valid batches would be lost.
+    /// Copies the bytes that recovery will truncate to a backup file. A full disk fails recovery only if valid batches would be lost.
     fn keep(
         &self,
         file: &Arc<dyn DiskFile>,

@@ -88,7 +88,7 @@ pub(crate) struct HeaderScan {
     end: u64,
     /// Byte ranges that the scan skips, in file order.
     skips: Vec<Range<u64>>,
-    /// After a batch of this size or more, only the next header is read.
+    /// The batch size from which the scan reads only the next batch header instead of a full chunk, to avoid reading record data.
     sparse_from: usize,
     /// The number of bytes per read after a batch that is smaller than `sparse_from`.
     chunk: usize,
@@ -144,7 +144,7 @@ impl HeaderScan {
         Ok(self.look_ahead()?.and_then(Result::ok))
     }
 
-    /// Whether something other than a header or the end of the region comes next.
+    /// Whether the next bytes are neither a valid batch header nor the end of the scanned region.
     pub(crate) fn is_broken_ahead(&mut self) -> io::Result<bool> {
         Ok(matches!(self.look_ahead()?, Some(Err(_))))
     }

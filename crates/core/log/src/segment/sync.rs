@@ -43,7 +43,8 @@ impl Segment {
         files.first().map_or(Ok(()), |file| self.check_name(&**file))
     }
 
-    /// The `.log` file. If it was closed, the segment does not keep the handle.
+    /// Returns a handle to the segment's `.log` file. If the file was closed, it is opened for the caller only, and the segment does not
+    /// cache the handle.
     pub(crate) fn batches_file(&self) -> Result<Arc<dyn DiskFile>, LogError> {
         let mut state = self.lock();
         let was_open = state.log.is_some();
@@ -66,7 +67,7 @@ impl Segment {
 }
 
 impl State {
-    /// Closes the `.log` file unless it was open before.
+    /// Closes the `.log` file unless `was_open`, so that a temporary access does not leave a file descriptor open.
     pub(super) fn keep_open(&mut self, was_open: bool) {
         if !was_open {
             self.log = None;

@@ -14,7 +14,8 @@ use crate::disk::DiskFile;
 const SECTOR: u64 = 512;
 /// The number of bytes per read while a segment's tail is examined.
 pub(super) const CHUNK: usize = 1 << 20;
-/// Size of the base offset field that starts a batch. Its leading bytes are zero in any batch, but not all eight.
+/// The size of the base offset field at the start of a batch. Torn write detection ignores fewer zero bytes than this at a batch's start,
+/// because valid offsets have leading zeros.
 const OFFSET_BYTES: u64 = 8;
 
 /// Whether the region holds only zeros.
@@ -46,15 +47,16 @@ pub(super) fn has_hole(
     let mut sector = [0; SECTOR as usize];
     while position < end {
         let next = ((position / SECTOR + 1) * SECTOR).min(end);
-        // Sector writes are atomic: if a valid batch starts in the last sector, that sector was written, unless it holds only the
-        // batch's leading zeros. The first sector may start with previously synced data.
+        // Decide whether zeros in a partial sector can indicate a lost write. Sector writes are atomic, so a last sector in which a valid
+        // batch starts was written, unless it holds only that batch's leading zeros. The first sector may start with previously synced
+        // data.
         let left = next.next_multiple_of(SECTOR) - next;
         let is_whole = left < OFFSET_BYTES || ends_file;
         if is_whole && (position > start || next - position >= OFFSET_BYTES) {
             let bytes = &mut sector[..(next - position) as usize];
             let read = file.read_at(bytes, position)?;
             if bytes[..read].iter().all(|byte| *byte == 0) {
-                // Zeros at the start of the region are a lost write, because no batch begins with this many.
+                // Zeros at the start of the invalid region always indicate a lost write, because no batch begins with so many zero bytes.
                 return Ok(position == start || !is_one_bit_off(file, start..end, expected)?);
             }
         }
@@ -68,7 +70,8 @@ fn is_one_bit_off(file: &Arc<dyn DiskFile>, region: Range<u64>, expected: Offset
     let mut length = [0; 4];
     file.read_at(&mut length, region.start + OFFSET_BYTES)?;
     if (u64::from(u32::from_be_bytes(length)) ^ size.saturating_sub(LOG_OVERHEAD as u64)).count_ones() > 1 {
-        // The length field does not match the region, so avoid reading it: it may be a gigabyte.
+        // The batch length differs from the region's size in more than one bit, so this is not a single bit flip. Skip reading the
+        // region, which may be a gigabyte.
         return Ok(false);
     }
     let mut bytes = vec![0; size as usize];

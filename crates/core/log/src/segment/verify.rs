@@ -7,7 +7,8 @@
 //! | leader epoch | the leader epoch cache |
 //! | magic | the known formats, and the CRC of the format that it names |
 //!
-//! Gaps are legal, because compaction leaves them. A base offset that moved within such a gap cannot be detected.
+//! Offset gaps between batches are valid, because compaction leaves them. A corrupt base offset that still falls within such a gap cannot
+//! be detected.
 
 use std::io;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ use crate::damage::Damage;
 use crate::disk::DiskFile;
 use crate::epochs::LeaderEpochs;
 
-/// A larger batch is read only if a header follows it: a damaged length may claim most of the segment.
+/// The size above which a batch is read only if a valid header follows it, because a corrupt length field can span most of the segment.
 const LARGE_BATCH_BYTES: usize = 4 << 20;
 
 /// A segment's size, end offset and leader epochs, which the log knows without reading it.
@@ -40,7 +41,7 @@ pub(crate) struct Fault {
     /// The offset after the previous batch.
     pub(crate) offset: Offset,
     pub(crate) cause: String,
-    /// The first position at which a valid batch may start.
+    /// The file position from which to search for the next valid batch after this corruption.
     resume_from: u64,
 }
 
@@ -50,7 +51,8 @@ pub(crate) struct Verifier {
     bounds: Bounds,
     known: Vec<Damage>,
     expected: Offset,
-    /// The previous batch also disagreed with the epoch cache, or is unknown.
+    /// Whether the previous batch is unknown or its leader epoch differed from the leader epoch cache. If so, a mismatch in the current
+    /// batch is not reported.
     after_other_epoch: bool,
 }
 
@@ -100,7 +102,8 @@ impl Verifier {
         if (with_crc || header.magic != 2)
             && let Some(cause) = self.crc_fault(batch)?
         {
-            // Records may contain bytes that look like batches, so the length is used if the offsets confirm it.
+            // Skip the whole corrupt batch if the next batch's base offset confirms its length, because record data may contain bytes
+            // that look like batches.
             let following = self.scan.peek()?.map(|next| next.header.base_offset);
             let following = following.or((batch.end() == self.bounds.size).then_some(self.bounds.end_offset));
             let length_holds = following == Some(header.next_offset());
@@ -114,7 +117,8 @@ impl Verifier {
             && let Some(next) = self.scan.peek()?
             && next.header.base_offset < header.next_offset()
         {
-            // Either this base offset is too high or the next is too low. Trust the next only if this batch fits exactly before it.
+            // Two batches overlap, so either this base offset is too high or the next is too low. Trust the next batch only if this one
+            // fits exactly into the offsets before it.
             let fits = expected + i64::from(header.last_offset_delta) + 1 == next.header.base_offset;
             let cause = format!("base offset {base} overlaps the next batch at {}", next.header.base_offset);
             return Ok(Some((cause, if fits { batch.end() } else { next.end() })));
@@ -131,7 +135,8 @@ impl Verifier {
         Ok(verified.err().map(|error| error.to_string()))
     }
 
-    /// The epoch cache has no checksum either. If neighbouring batches disagree with it too, the batches are trusted.
+    /// Reports a batch whose leader epoch differs from the leader epoch cache. The cache has no checksum, so the batch is trusted if an
+    /// adjacent batch also disagrees with the cache.
     fn epoch_fault(&mut self, header: &BatchHeader) -> io::Result<Option<String>> {
         let cached = self.other_epoch(header);
         let after_other_epoch = std::mem::replace(&mut self.after_other_epoch, cached.is_some());
@@ -142,7 +147,7 @@ impl Verifier {
         Ok(Some(format!("leader epoch {} instead of {cached}", header.leader_epoch)))
     }
 
-    /// The epoch that the cache has for a batch, if the batch names another one.
+    /// If a batch's leader epoch disagrees with the leader epoch cache, returns the cached epoch.
     fn other_epoch(&self, header: &BatchHeader) -> Option<LeaderEpoch> {
         let cached = self.bounds.epochs.epoch_for_offset(header.base_offset)?;
         (header.leader_epoch != LeaderEpoch::NONE && header.leader_epoch != cached).then_some(cached)

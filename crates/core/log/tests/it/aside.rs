@@ -133,7 +133,7 @@ fn set_aside_files_are_reported_at_each_startup_and_deleted_after_a_week() {
     let (mut log, report) = at(NOW + KEPT_MS - 1);
     assert_eq!(report.set_aside, std::slice::from_ref(&kept));
     assert_eq!((report.is_quiet(), report.lines().len()), (true, 1));
-    // A running broker finds the expired file during its retention check.
+    // A set-aside file also expires without a restart: the broker's retention check finds it once it is a week old.
     assert_eq!(log.take_old_set_aside(NOW + KEPT_MS - 1), []);
     assert_eq!(log.take_old_set_aside(NOW + KEPT_MS), std::slice::from_ref(&kept));
     let (_, report) = open(&disk, LogConfig::default(), OpenContext::clean(NOW + KEPT_MS));

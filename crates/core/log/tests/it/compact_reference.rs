@@ -18,7 +18,7 @@ use crate::reference::{jars_of, oracle, quiet, run};
 use crate::std_disk::StdDisk;
 use crate::support::{Rng, marker};
 
-/// The time of the first round. Rounds are half of `delete.retention.ms` apart.
+/// The timestamp of the first compaction round. Rounds are half of `delete.retention.ms` apart.
 const START: i64 = 1_700_000_000_000;
 const DELETE_RETENTION_MS: i64 = 60_000;
 const ROUNDS: usize = 5;
@@ -295,7 +295,8 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
 
 #[test]
 fn compaction_retains_the_same_records_as_the_reference() {
-    // Our cleaner keeps the header of the last batch of each round. Kafka 4.4 does so only at the high watermark.
+    // Compare with Kafka 4.3.1: our cleaner keeps the header of the last batch of each compaction, whereas Kafka 4.4 does so only at the
+    // high watermark.
     let Some(jars) = jars_of("4.3.1") else { return };
     let folder = TempDir::new("log-compact");
     let count = headwater_testkit::seed_count(8);
@@ -313,7 +314,7 @@ fn compaction_retains_the_same_records_as_the_reference() {
     assert!(logs.contains("deleteHorizonMs: OptionalLong["), "tombstones that wait");
 }
 
-/// One more round, in which each cleaner opens and compacts the other's output.
+/// Runs one more compaction round, in which Kafka's cleaner compacts Headwater's output and vice versa.
 fn go_on_crosswise(jars: &Path, root: &Path, cases: &[Case]) {
     let now = START + ROUNDS as i64 * DELETE_RETENTION_MS / 2;
     for case in cases {

@@ -325,7 +325,7 @@ fn compaction_terminates_with_a_load_factor_of_one_or_more() {
     }
 }
 
-/// An idle log has closed its files and dropped the cached positions of its last batches.
+/// Compaction must remove aborted records even after an idle log has closed its files and dropped its cached batch positions.
 #[test]
 fn compacting_an_idle_log_removes_all_aborted_records() {
     let disk = MemDisk::new();

@@ -172,7 +172,8 @@ fn d9_a_lost_sector_is_a_hole_at_any_alignment() {
             let left = contents(&log);
             assert_eq!(left, whole[..left.len()], "shift {shift}, sector {sector}: {report:?}");
             assert_eq!(left.len() < whole.len(), !report.cuts.is_empty(), "shift {shift}, sector {sector}");
-            // Zeroing up to seven leading bytes of a base offset changes nothing.
+            // Recovery must truncate the log unless fewer than eight bytes were zeroed: the first seven bytes of a base offset may
+            // already be zero.
             assert!(left.len() < whole.len() || zeros.len() < 8, "shift {shift}, sector {sector}");
         }
     }
@@ -190,7 +191,7 @@ fn gaps_that_compaction_left_before_the_recovery_point_lose_nothing() {
     let bases: Vec<Offset> = log.segment_bases().collect();
     assert!(bases.len() >= 3);
     drop(log);
-    // The first segment without its last two batches.
+    // Create an offset gap by truncating the last two batches of the first segment.
     let first = disk.open(FIRST, OpenMode::Existing).unwrap();
     first.truncate(first.len().unwrap() - 2 * size).unwrap();
     first.sync_data().unwrap();
@@ -284,7 +285,7 @@ fn d4_a_length_that_a_failed_sync_left_in_memory_is_set_again() {
 #[test]
 fn d4_a_length_that_a_failed_stop_left_in_memory_is_synced_by_the_next() {
     let disk = MemDisk::new();
-    // If the last batch is already indexed, the shutdown has no index entry to write.
+    // Index every batch, so that the shutdown has no index entry left to write.
     let indexed = LogConfig { index_interval_bytes: 0, ..LogConfig::default() };
     let mut log = create(&disk, LogConfig { preallocate_bytes: 100_000, ..indexed.clone() });
     append(&mut log, records(2));
@@ -381,7 +382,7 @@ fn d11_a_missing_transaction_index_is_not_replaced_by_an_empty_one() {
     }
 }
 
-/// After a restart all batches are in the page cache, but the last ones are not on disk.
+/// Recovery must rewrite batches that a failed sync left in the page cache, where they are readable after a restart but not on disk.
 #[test]
 fn d4_what_a_failed_sync_left_in_the_page_cache_is_written_again() {
     let disk = MemDisk::new();

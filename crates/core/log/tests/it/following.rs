@@ -80,7 +80,8 @@ fn without_disk_space_for_the_copy_nothing_is_truncated() {
     assert_eq!(contents(&log).len(), 2);
 }
 
-/// A sync of records does not write `leader-epoch-checkpoint`, so after a crash the file can be older than a truncation.
+/// Recovery must not restore a truncated leader epoch from a stale `leader-epoch-checkpoint`. The file can be stale after a crash,
+/// because syncing records does not rewrite it.
 #[test]
 fn an_epoch_that_was_truncated_does_not_return_after_a_crash() {
     let replicate = |log: &mut Log, epoch: i32, count: i64| {

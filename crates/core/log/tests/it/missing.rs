@@ -188,7 +188,7 @@ fn a_changed_transaction_index_is_rebuilt() {
             assert_same(&open(&disk.fork(), config(), crashed).0, &healthy);
             assert_same(&open(&disk.fork(), config(), clean).0, &healthy);
             if position > 0 {
-                // There is no manifest after an upgrade from a release without manifests.
+                // Repeat without the segment manifest, as after an upgrade from a release that did not write one.
                 disk.remove_file(&format!("{DIR}/{MANIFEST}")).unwrap();
                 assert_same(&open(&disk, config(), clean).0, &healthy);
             }
@@ -232,7 +232,7 @@ fn the_only_replica_serves_the_rest_and_a_lost_marker_is_no_commit() {
         assert!(delivered.iter().all(|offset| committed.contains(offset)), "{is_clean} {keep}");
         assert!(committed.iter().filter(|it| **it >= offsets.end).all(|it| delivered.contains(it)));
 
-        // An operator acknowledges the loss.
+        // Simulate an operator who acknowledges the data loss by deleting the segment manifest.
         log.close().unwrap();
         disk.remove_file(&format!("{DIR}/{MANIFEST}")).unwrap();
         let (log, _) = open(&disk, config(), OpenContext::unclean(Offset(0), false, NOW));
@@ -289,7 +289,7 @@ fn an_accepted_loss_reaches_the_followers_and_commits_no_aborted_transaction() {
             assert!(committed.iter().filter(|it| **it >= offsets.end).all(|it| delivered.contains(it)));
             assert!(leader.plan_time_search().offset_for_timestamp(0).unwrap().is_some());
 
-            // A new replica derives its transaction indexes from the batches alone.
+            // Replicate the log to a new replica, which must derive its transaction indexes from the batches alone.
             let mut added = create(&MemDisk::new(), config());
             for batch in batches(&read_all(&leader)) {
                 added.append_as_follower(batch.unwrap().bytes(), NOW).unwrap();
@@ -372,7 +372,7 @@ fn a_truncation_forgets_no_producer_of_a_corrupt_batch() {
 
 #[test]
 fn a_resent_batch_is_not_out_of_order_if_the_original_has_a_corrupt_header() {
-    // The length, the producer id and the sequence number.
+    // Corrupt the batch header's length, producer id and base sequence in turn.
     for position in [9, 50, 56] {
         let disk = MemDisk::new();
         with_idempotent_producers(&disk);

@@ -130,7 +130,7 @@ impl World {
         let plan = self.log.dirty(kind)?;
         let end = self.end();
         if self.rng.below(3) == 0 {
-            // A sync does not cover records that are appended while it runs.
+            // Sometimes append after the sync was planned; the sync must not mark those records as durable.
             self.append()?;
         }
         plan.run(&self.disk)?;
@@ -376,7 +376,7 @@ impl World {
         let expected = readable.find(|(at, _)| *at >= wanted);
         let found = self.log.plan_time_search().offset_for_timestamp(wanted).unwrap();
         let found = found.map(|(found, _)| (found.timestamp, found.offset.0));
-        // The search also covers markers, whose timestamp is the test's current time.
+        // The timestamp lookup can also return transaction markers, whose timestamp is the test's current time.
         assert_eq!(found, expected, "at {wanted}");
     }
 

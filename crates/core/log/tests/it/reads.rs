@@ -60,7 +60,7 @@ fn limits_by_bytes_and_upper_offset() {
 
 #[test]
 fn a_read_ends_at_a_batch_boundary_for_any_limit() {
-    // Index entries are far apart, so most limits fall between two of them.
+    // Use a large index interval, so that most read size limits fall between two index entries.
     let interval = 900;
     let config = LogConfig { segment_bytes: 1 << 20, index_interval_bytes: interval, ..LogConfig::default() };
     let mut log = create(&MemDisk::new(), config);
@@ -145,7 +145,7 @@ fn a_plan_knows_that_its_segment_was_cut_off() {
 fn offsets_by_timestamp() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
-    // Two records a batch, one millisecond apart; the tenth batch is older than those before.
+    // Append batches of two records, one millisecond apart. The batch at index 10 has an out-of-order timestamp, older than all others.
     let times: Vec<i64> = (0..60).map(|index| if index == 10 { 500 } else { 1000 + 10 * index }).collect();
     for at in &times {
         append(&mut log, records(2).at(*at));
@@ -181,7 +181,7 @@ fn aborted_transactions_come_in_offset_order() {
             append(&mut log, records(1).of(id, 0, round).transactional());
         }
         append(&mut log, records(2));
-        // The transaction that began later ends first.
+        // End the transactions out of order: the one that began later ends first.
         append_marker(&mut log, 2, 0, false);
         append_marker(&mut log, 1, 0, round % 2 == 0);
     }

@@ -82,7 +82,7 @@ fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
             0 => (ProducerId(-1), ProducerEpoch(-1), -1),
             _ => (ProducerId(id), ProducerEpoch(0), sequence),
         };
-        // The third producer's batches are transactional.
+        // Make only the third producer's batches transactional.
         let transactional = producer_id.0 == 5_002;
         let mut builder = BatchBuilder::new(BatchOptions {
             producer_id,
@@ -213,7 +213,7 @@ struct Broker {
 impl Broker {
     fn start(folder: &Path) -> Broker {
         let port = headwater_testkit::unused_address().port().to_string();
-        // The port is written into the configuration at the first start.
+        // On a restart, reuse the port that the first start wrote into the broker's configuration.
         let port = std::fs::read_to_string(folder.join("port")).unwrap_or(port);
         let script = format!("{REPOSITORY}/conformance/reference/start");
         let output = Command::new("bash").arg(script).arg(&port).arg(folder).output().unwrap();

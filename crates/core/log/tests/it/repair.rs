@@ -35,7 +35,8 @@ fn answers(log: &Log) -> String {
     let end = log.log_end_offset();
     let mut text = format!("{:?}\n{:?}\n", contents(log), log.epochs());
     for (id, entry) in log.producers().iter() {
-        // Omit the last batch's timestamp: a snapshot stores that of the last marker instead.
+        // Leave the producer's last batch timestamp out of the comparison, because a producer snapshot stores the last transaction
+        // marker's timestamp instead.
         let last = entry.last_batch().map(|batch| (batch.first_offset(), batch.last_offset));
         text +=
             &format!("{id} {} {} {} {last:?}\n", entry.epoch, entry.last_sequence(), entry.last_timestamp);
@@ -127,7 +128,7 @@ fn d11_missing_and_garbage_files_are_built_again() {
 #[test]
 fn a_failed_lookup_leaves_no_partial_index() {
     let disk = MemDisk::new();
-    // Each segment takes several reads, and opening the log reads only the last one.
+    // Use large segments, so that scanning one takes several reads. Opening the log reads only the last segment.
     let config = LogConfig { index_interval_bytes: 100, segment_bytes: 1_500_000, ..LogConfig::default() };
     let mut log = create(&disk, config.clone());
     for index in 0..60 {
@@ -245,14 +246,14 @@ fn leftovers_of_interrupted_operations_are_swept() {
     touch("00000000000000000007.timeindex.cleaned");
     touch("leader-epoch-checkpoint.tmp");
     touch("00000000000000000000-0000000000.checkpoint.deleted");
-    // A finished compaction of the second and third segment: one file that holds what both had.
+    // Simulate a finished compaction by merging the second and third segments into one file.
     let read = |base: i64| {
         let path = format!("{DIR}/{base:020}.log");
         headwater_log::disk::read_whole(&disk, &path, 1 << 20).unwrap().unwrap()
     };
     let both = [read(bases[1]), read(bases[2])].concat();
     let swap = format!("{DIR}/{:020}.log.swap", bases[1]);
-    // Remove the `.cleaned` file, which would make the swap look unfinished.
+    // Remove the leftover `.cleaned` file. Otherwise recovery would treat the compaction as unfinished and discard the `.swap` segment.
     disk.remove_file(&format!("{DIR}/00000000000000000007.timeindex.cleaned")).unwrap();
     disk.open(&swap, OpenMode::Create).unwrap().write_at(&both, 0).unwrap();
     let (log, report) = open(&disk, small(), OpenContext::clean(NOW));

@@ -214,7 +214,7 @@ impl Stage {
         text
     }
 
-    /// The log state that must be recoverable from the batches alone.
+    /// Formats the log's contents, leader epochs and producer state for comparison. All must be recoverable from the batches alone.
     fn follows(log: &Log) -> String {
         let producers: Vec<_> =
             log.producers().iter().map(|(id, entry)| (id, entry.epoch, entry.last_sequence())).collect();
@@ -224,7 +224,8 @@ impl Stage {
     fn replay_law(mut self) {
         let Some(log) = self.log.take() else { return };
         if log.log_start_offset() > Offset::ZERO {
-            // A log start offset inside a segment is stored only in the log directory's checkpoint.
+            // Skip the replay check: a log start offset inside a segment is stored only in the log directory's checkpoint, not in the
+            // `.log` files.
             return;
         }
         let expected = Stage::follows(&log);

@@ -32,7 +32,7 @@ fn log_of(disk: &MemDisk, config: LogConfig, all: &[Vec<u8>]) -> Log {
     log
 }
 
-/// 24 batches, 10 in each segment.
+/// The default data of the scrub tests: 24 batches, of which 10 fit in a segment.
 fn usual() -> Vec<Vec<u8>> {
     (0..24).map(|index| batch(index * 3, 20)).collect()
 }
@@ -147,7 +147,7 @@ fn a_large_cached_range_has_its_headers_verified() {
     let all: Vec<_> =
         (0..30).map(|index| batch(index * 3, if index % 3 == 0 { 20 } else { 3_000 })).collect();
     let config = LogConfig { segment_bytes: 150_000, ..LogConfig::default() };
-    // The header positions of the base offset, length, leader epoch and magic.
+    // Corrupt the batch header's base offset, length, leader epoch and magic byte in turn.
     for byte in [7, 11, 15, 16] {
         let disk = MemDisk::new();
         let mut log = log_of(&disk, config.clone(), &all);
@@ -186,7 +186,7 @@ fn d12_a_range_of_several_batches_is_repaired_in_parts() {
     assert_eq!(read_whole(&disk, FIRST_SEGMENT, u64::MAX).unwrap().unwrap(), all[..10].concat());
 }
 
-/// The other replica has compacted more, or less, than this one.
+/// The repair fetches batches of a different size, because the other replica has compacted its log more or less than this replica.
 #[test]
 fn batches_of_another_size_replace_the_segment_whenever_the_node_crashes() {
     let all = usual();

@@ -156,9 +156,11 @@ struct Watch {
     loose: BTreeSet<String>,
     /// For each new segment, the base offsets of the segments that it replaces.
     groups: Vec<Vec<i64>>,
-    /// The end offset of each new segment. When startup resumes a swap, old segments after it may stay unchanged.
+    /// The end offset of each compacted segment, by base offset. When startup resumes a swap, old segments after that end offset may stay
+    /// unchanged.
     ends: BTreeMap<i64, i64>,
-    /// Whether the journal is of a startup, which may find the names in any state. A running log renames the `.log` last.
+    /// Whether the recorded disk operations come from startup recovery, which may find a swap's files renamed in any order. A running log
+    /// always renames the `.log` file last.
     is_start: bool,
 }
 
@@ -295,12 +297,13 @@ impl Watch {
         Ok(())
     }
 
-    /// Checks a rename to the final name. The old segments must be gone, because nothing marks them as obsolete afterwards.
+    /// Checks the rename of a compacted segment's file from `.swap` to its final name. The replaced segments must already be gone,
+    /// because nothing marks them as obsolete afterwards.
     fn to_final(&self, group: &[i64], kind: FileKind) -> Result<(), String> {
         let new = group[0];
         for base in group {
             if let Some(name) = self.at(*base, Stage::Final).iter().find(|name| name.ends_with(".log")) {
-                // At startup this may be the new segment's own `.log`, whose indexes are not renamed yet.
+                // At startup, allow the new segment's own `.log` to have its final name already, while its indexes are not renamed yet.
                 let may_stay = *base == new || self.ends.get(&new).is_some_and(|end| base >= end);
                 if !(self.is_start && may_stay) {
                     return Err(format!("{name} is still there"));
@@ -318,7 +321,8 @@ impl Watch {
         Ok(())
     }
 
-    /// Checks that the swap is complete. Until then, files that it needs or may have to replace again must not be deleted.
+    /// Checks that the compacted segment has its final, synced file names. Until then, files that the segment swap needs or may replace
+    /// again must not be deleted.
     fn is_over(&self, group: &[i64]) -> Result<(), String> {
         if let Some(name) = self.at(group[0], Stage::Swap).first() {
             return Err(format!("{name} has not got its name"));
@@ -395,8 +399,8 @@ fn d16_compacted_segments_are_swapped_in_a_safe_order() {
     );
 }
 
-/// The part of a journal that belongs to one group of segments, with the writing of its files. `which` looks at the event
-/// that names the group and at the next one.
+/// The recorded disk operations that write and swap in one compacted segment. `which` selects it by its `Replaces` event and the event
+/// after that.
 fn one_group(journal: &[Event], which: impl Fn(&[Event]) -> bool) -> Vec<Event> {
     let begins = |pair: &[Event]| matches!(&pair[0], Replaces(_)) && which(pair);
     let at = journal.windows(2).position(begins).expect("such a group");
@@ -447,7 +451,7 @@ fn d16_the_rules_find_wrong_orders() {
     let (mut watch, whole) = journal();
     let journal = one_group(&whole, |pair| matches!(&pair[0], Replaces(bases) if bases.len() > 1));
     let noted = one_group(&whole, |pair| is_note(&pair[1]));
-    // A compacted-offset file from an earlier compaction must not count for this one.
+    // Remove the initial compacted-offset file, so that one from an earlier compaction cannot satisfy the ordering rule.
     let with_note = watch.clone();
     watch.names.remove(COMPACTED);
     let objection = |planted: &[Event]| {

@@ -54,7 +54,7 @@ fn checkpoints() -> Vec<(Offset, LeaderEpoch, PathBuf)> {
         if let Some((end, epoch)) = name.strip_suffix(".checkpoint").and_then(|name| name.split_once('-')) {
             let end: i64 = end.parse().expect("an offset");
             let epoch: i32 = epoch.parse().expect("an epoch");
-            // The file name has the snapshot's exclusive end offset.
+            // Subtract one to get the snapshot's last offset, because the file name has its exclusive end offset.
             found.push((Offset(end - 1), LeaderEpoch(epoch), path));
         }
     }
@@ -192,7 +192,7 @@ fn the_image_holds_what_the_clients_did() {
         for (_, partition) in topic.partitions() {
             assert_eq!(*partition.directories, *broker.directories);
             assert_ne!(partition.directories[0], Uuid::ZERO);
-            // Two restarts took the leadership away and gave it back.
+            // Each of the two broker restarts removed and restored the leader, which bumped the leader epoch twice.
             assert!(partition.leader_epoch.0 >= 4, "{partition:?}");
         }
     }

@@ -133,7 +133,7 @@ fn transactions_are_published_whole_or_not_at_all() {
     assert!(loader.publish().is_none());
     assert_eq!(names(loader.image()), ["a"]);
 
-    // The transaction ends in another batch.
+    // End the open metadata transaction in a later batch. The topics of both batches must be published together.
     loader.load(batch(3, 2), &[topic("c", 3), end.clone()]).expect("valid");
     let loaded = loader.publish().expect("something to publish");
     assert_eq!(names(&loaded.image), ["a", "b", "c"]);
@@ -147,7 +147,7 @@ fn transactions_are_published_whole_or_not_at_all() {
     assert!(loaded.changes.is_empty());
     assert_eq!(loaded.image.provenance.offset, Offset(7));
 
-    // Two transactions in one batch, and a record after them.
+    // Load one batch with a committed transaction, an aborted one, and a record after them.
     let records = [
         begin.clone(),
         topic("e", 5),

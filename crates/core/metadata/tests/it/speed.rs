@@ -63,7 +63,7 @@ fn a_change_of_one_partition_copies_little() {
         let (next, changes) = delta.apply(Provenance::default());
         fastest = fastest.min(began.elapsed());
         assert_eq!((changes.partitions.len(), changes.configs.len()), (1, 1));
-        // Older images stay in use, as those of slow readers do.
+        // Keep the older metadata images alive, as slow readers would.
         kept.push(std::mem::replace(&mut image, next));
     }
     println!("one partition and one key changed in {fastest:?}");

@@ -1,8 +1,8 @@
 //! AddRaftVoter: an observer becomes a voter (`AddVoterHandler`).
 //!
-//! The observer must be caught up and fetching, and a controller that supports the quorum's `kraft.version` must respond at its
-//! address. Kafka contacts the address first. Here that comes last, so that a request for an unknown replica cannot make the leader
-//! connect anywhere.
+//! To become a voter, the observer must be caught up and fetching, and a controller that supports the quorum's `kraft.version` must
+//! respond at its address. Unlike Kafka, the leader contacts the address last, so that a request for an unknown replica cannot make it
+//! connect to an arbitrary host.
 
 use headwater_base::{ErrorCode, NodeId};
 use headwater_protocol::messages::add_raft_voter_request::AddRaftVoterRequest;
@@ -99,7 +99,7 @@ impl<L: RaftLog> Raft<L> {
         self.append_voters(self.voters().with_updated(voter))
     }
 
-    /// The part of ApiVersions that concerns the quorum.
+    /// Builds an ApiVersions response that contains only this node's supported range of `kraft.version`.
     pub(super) fn supported_versions(&self) -> ApiVersionsResponse {
         let range = SupportedFeatureKey {
             name: KRaftVersion::FEATURE_NAME.to_owned(),

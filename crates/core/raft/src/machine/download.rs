@@ -1,4 +1,4 @@
-//! A replica whose log ends before the leader's begins fetches a snapshot, piece by piece (KIP-630).
+//! Downloads a snapshot in chunks when the replica's log end offset is below the leader's log start offset (KIP-630).
 
 use headwater_base::{ErrorCode, METADATA_TOPIC};
 use headwater_protocol::Records;
@@ -57,7 +57,7 @@ impl<L: RaftLog> Raft<L> {
             &told!(response, piece.current_leader),
             if is_gone { 0 } else { piece.error_code },
         )?;
-        // If the snapshot was deleted, the leader has a newer one, which the next Fetch response names.
+        // Abandon the download if the leader has deleted the snapshot; the next Fetch response names its newer one.
         let Some(Download { id, position }) = self.fetcher.download.take().filter(|_| !is_gone) else {
             return Ok(());
         };

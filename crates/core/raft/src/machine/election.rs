@@ -118,7 +118,7 @@ impl<L: RaftLog> Raft<L> {
                 }
                 is_granted = partition.vote_granted && partition.leader_epoch == self.election.epoch.0;
                 if !is_granted && self.election.leader_id == Some(voter) && partition.leader_id == voter.0 {
-                    // The leader itself responded, so follow it again.
+                    // The current leader rejected the vote, so it is alive: abandon the election and follow it again.
                     return self.lose_election();
                 }
             }
@@ -147,7 +147,7 @@ impl<L: RaftLog> Raft<L> {
         match self.election.leader_id {
             Some(leader) => {
                 self.follow(leader, Vec::new());
-                // A short timeout suffices, because a live leader responds to the first fetch immediately.
+                // Schedule the next election with half the usual timeout, because a live leader responds to the first fetch immediately.
                 self.schedule_election_within(self.election_timeout_ms() / 2);
             }
             None => {

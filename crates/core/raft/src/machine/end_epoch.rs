@@ -65,7 +65,7 @@ impl<L: RaftLog> Raft<L> {
         }
         let has_majority = self.history.latest().voters.is_majority(&resigned.reachable);
         match &mut self.stop_at_ms {
-            // The others have no majority without this node, so do not wait for a successor.
+            // Shut down without waiting for a new leader, because the reachable voters have no majority without this node.
             Some(stop_at_ms) if !has_majority && self.requests.is_empty() => {
                 *stop_at_ms = self.now.monotonic_ms
             }

@@ -22,7 +22,7 @@ pub struct Now {
     pub random: u64,
 }
 
-/// The driver's id for an incoming request.
+/// The id that the Raft state machine's caller assigns to an incoming request, to match it with its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
@@ -42,7 +42,7 @@ pub enum NoResponse {
 /// An input to the Raft machine.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
-    /// The machine's deadline has come.
+    /// The Raft state machine's next timer has expired.
     Time,
     /// A request from another node. Exactly one action with this ticket follows, now or later.
     Request {
@@ -54,7 +54,7 @@ pub enum Event {
     },
     /// The outcome of an [`Action::Send`].
     Response {
-        /// The id from the `Send` action.
+        /// The id that the `Send` action gave the outgoing request.
         id: RequestId,
         /// The response, or the reason why there is none.
         response: Result<Response, NoResponse>,
@@ -105,7 +105,7 @@ pub enum Action {
     AnswerWithSnapshot {
         /// The request to respond to.
         ticket: Ticket,
-        /// The response without the chunk.
+        /// The FetchSnapshot response, still without the snapshot bytes.
         response: FetchSnapshotResponse,
         /// The snapshot to read.
         id: SnapshotId,

@@ -31,7 +31,7 @@ pub(super) struct ParkedFetch {
     ticket: Ticket,
     listener: String,
     offset: Offset,
-    /// The replica knows this high watermark.
+    /// The high watermark that the fetching replica already knows. The waiting fetch completes when the leader's exceeds it.
     high_watermark: i64,
     max_bytes: u64,
     pub deadline_ms: i64,
@@ -79,7 +79,7 @@ impl<L: RaftLog> Raft<L> {
             return Err(ErrorCode::InvalidRequest);
         }
         self.check_leader(asked.current_leader_epoch)?;
-        // The field that holds the replica id depends on the request version.
+        // Take the larger of the two replica id fields, because the Fetch version determines which one is set.
         let node_id = NodeId(request.replica_id.max(request.replica_state.replica_id));
         if node_id == self.local_id() {
             let why = format!("another node fetches the metadata log under this node's id {node_id}");
@@ -103,15 +103,16 @@ impl<L: RaftLog> Raft<L> {
         Ok(position)
     }
 
-    /// Whether a replica that fetches at this position has the leader's records before it.
+    /// Whether a replica's fetch counts towards the high watermark: only if its log matches the leader's up to the fetch offset.
     fn counts_for_commit(&self, position: &FetchPosition) -> bool {
         planted!(self.config.planted, DivergedVoterCounts, return true);
         *position == FetchPosition::Valid
     }
 
-    /// Parks a fetch. It completes at the end of this step if there are records or a new high watermark, even one that it advanced.
+    /// Adds a Fetch request to the delayed fetches. It completes right after the current event if there are new records or a new high
+    /// watermark, even one that this fetch advanced.
     fn park(&mut self, ticket: Ticket, listener: &str, request: &FetchRequest, asked: &FetchPartition) {
-        // Requests before version 18 do not carry the replica's high watermark.
+        // Cap the replica's reported high watermark at the leader's, because Fetch requests before version 18 do not carry that field.
         let high_watermark = asked.high_watermark.min(self.advertised_high_watermark());
         let State::Leader(leader) = &mut self.state else { return };
         let wait_ms =

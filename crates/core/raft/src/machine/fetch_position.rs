@@ -22,16 +22,17 @@ pub(super) struct LeaderLog<'a> {
     pub end: LogEnd,
     /// The checkpoints on disk, ascending.
     pub snapshots: &'a [SnapshotId],
-    /// See [`crate::RaftLog::end_of_epoch`].
+    /// Looks up the largest leader epoch up to the given one, and its end offset; see [`crate::RaftLog::end_of_epoch`].
     pub end_of_epoch: &'a dyn Fn(LeaderEpoch) -> Option<LogEnd>,
 }
 
 impl LeaderLog<'_> {
-    /// The position of a replica whose log ends at `asked`.
+    /// Validates a replica's fetch offset and last epoch (`asked`): the fetch is valid, diverges, or needs a snapshot.
     pub(super) fn position(&self, asked: LogEnd) -> FetchPosition {
         let (earliest, latest) = (self.snapshots.first().copied(), self.snapshots.last().copied());
         if asked.offset == Offset::ZERO {
-            // Prefer a snapshot, which is smaller than the log that it covers. The bootstrap checkpoint has no records.
+            // Send a replica with an empty log the latest snapshot, which is smaller than the log that it covers. Skip the bootstrap
+            // checkpoint, which has no records.
             return match latest {
                 Some(latest) if latest != SnapshotId::BOOTSTRAP => FetchPosition::Snapshot(latest),
                 _ => FetchPosition::Valid,
@@ -44,7 +45,8 @@ impl LeaderLog<'_> {
             }
         }
         let end = match ((self.end_of_epoch)(asked.epoch), earliest) {
-            // The smallest epoch that the log knows ends with the snapshot at its start.
+            // If the requested epoch ends where the earliest snapshot ends, report that snapshot's epoch, the oldest one that the log
+            // knows.
             (Some(end), Some(first)) if end.offset == first.end_offset && end.epoch == asked.epoch => {
                 LogEnd { offset: first.end_offset, epoch: first.epoch }
             }
@@ -71,7 +73,7 @@ mod tests {
         SnapshotId { end_offset: Offset(end_offset), epoch: LeaderEpoch(epoch) }
     }
 
-    /// Epoch 2 has the offsets up to 20, epoch 4 those up to 30.
+    /// Validates a fetch position against a test log in which epoch 2 ends at offset 20 and epoch 4 at offset 30.
     fn position(start: i64, snapshots: &[SnapshotId], asked: LogEnd) -> FetchPosition {
         let end_of_epoch = |epoch: LeaderEpoch| match epoch.0 {
             ..=1 => Some(LogEnd { offset: Offset(start), epoch }),

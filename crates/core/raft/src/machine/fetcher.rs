@@ -25,7 +25,8 @@ use crate::snapshot::SnapshotId;
 
 /// The longest time that the leader may hold a fetch (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
 const MAX_WAIT_MS: i64 = 500;
-/// The number of failures that adds one `controller.quorum.retry.backoff.ms` to the back-off, and also the maximum multiple.
+/// The fetch back-off grows by one `controller.quorum.retry.backoff.ms` after every this many failures, up to this many times that
+/// setting.
 const PAUSE_STEPS: i64 = 10;
 
 #[derive(Debug, Default)]
@@ -100,7 +101,7 @@ impl<L: RaftLog> Raft<L> {
                 .endpoints
                 .iter()
                 .any(|own| own.host == server.host && own.port == server.port);
-            // Port 0 means this node, with an ephemeral port.
+            // Skip this node's own address, including one with port 0, which denotes this node on an ephemeral port.
             if !is_own && server.port != 0 && !servers.contains(server) {
                 servers.push(server.clone());
             }
@@ -249,7 +250,8 @@ impl<L: RaftLog> Raft<L> {
         {
             self.append_fetched(bytes)?;
         }
-        // Only after a fetch without divergence is the local log known to be a prefix of the leader's.
+        // Adopt the leader's high watermark only after a fetch without divergence, which shows that the local log is a prefix of the
+        // leader's.
         if let State::Follower(follower) = &mut self.state
             && partition.high_watermark >= 0
         {

@@ -1,4 +1,5 @@
-//! The invariants that hold after every event. They are debug assertions, so that no message of a peer can stop a released node.
+//! The Raft invariants that are checked after every event. They are debug assertions, so that a peer's message cannot crash a release
+//! build.
 
 use headwater_base::{Offset, PlantedBug};
 
@@ -6,7 +7,8 @@ use super::{Raft, Role};
 use crate::log::RaftLog;
 
 impl<L: RaftLog> Raft<L> {
-    /// A planted bug disables the assertions that it could violate, because the simulation's own checks must find it.
+    /// Whether a deliberate bug is enabled for simulation tests. The assertions that it could violate are then skipped, because the
+    /// simulation's own checks must find it.
     pub(super) fn has_planted_bug(&self) -> bool {
         self.config.planted != PlantedBug::Nothing
     }

@@ -121,8 +121,8 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// A leader that cannot append still responds to fetches, so its followers would never elect another. It gives up after as long
-    /// as they would wait for a dead one.
+    /// Resigns if appends have been failing for as long as followers would wait for a dead leader. A leader that cannot append still
+    /// responds to fetches, so its followers would never elect another.
     fn resign_if_log_stays_full(&mut self, was_refused: bool) {
         let now_ms = self.now.monotonic_ms;
         let State::Leader(leader) = &mut self.state else { return };

@@ -11,11 +11,11 @@
 //! | Leader | no fetches of a majority, its own removal is committed, shutdown | Resigned |
 //! | Resigned | all EndQuorumEpoch requests are done, or timeout | Unattached in the next epoch |
 //!
-//! An observer is Unattached or Follower. A step has three parts: the event changes the state; a change of epoch, vote or leader goes
-//! to disk before all other actions of the step; then whatever is due in the new state begins (`proceed`).
+//! An observer is always Unattached or Follower. Each step first applies the event to the state. A changed epoch, vote or leader is then
+//! persisted before any other action. Finally `proceed` starts the work that is due in the new state.
 //!
-//! Kafka waits for timeouts. This machine also takes a refused connection as a sign that a process is gone, and asks for pre-votes at
-//! once. That cannot depose a leader that a majority still fetches from: they refuse the pre-vote.
+//! Kafka detects a failed leader only by timeouts. This implementation also treats a refused connection as a failure and requests
+//! pre-votes immediately. That cannot depose a leader from which a majority still fetches, because those voters reject the pre-vote.
 
 mod add_voter;
 mod begin_epoch;

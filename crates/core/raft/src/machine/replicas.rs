@@ -8,7 +8,7 @@ use super::{Now, Raft};
 use crate::log::RaftLog;
 use crate::voters::{ReplicaKey, VoterNode, VoterSet};
 
-/// An observer that has not fetched for so long is forgotten (`OBSERVER_SESSION_TIMEOUT_MS`).
+/// The time without a fetch after which the leader stops tracking an observer (`OBSERVER_SESSION_TIMEOUT_MS`).
 const SESSION_MS: i64 = 300_000;
 /// The maximum number of tracked observers; more than any cluster has brokers.
 const MOST_OBSERVERS: usize = 10_000;
@@ -84,7 +84,8 @@ impl Replicas {
     ) -> Option<&mut ReplicaState> {
         if !self.0.contains_key(&key) {
             let votes = voters.contains(key);
-            // A static voter has no directory id, so keep only the state of the directory that is fetching now.
+            // Drop expired observers, and any state of the same voter under another directory id. A static voter matches every directory
+            // id, so only the one now fetching may count.
             self.0.retain(|known, state| match voters.contains(*known) {
                 true => !votes || known.node_id != key.node_id,
                 false => now_ms - state.heard_at_ms < SESSION_MS,

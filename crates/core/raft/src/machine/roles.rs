@@ -53,7 +53,7 @@ pub(super) struct Follower {
     pub leader_high_watermark: Option<Offset>,
     /// The leader knows this voter's directory id and supported `kraft.version` levels.
     pub has_updated_leader: bool,
-    /// When the leader may next be asked to change this replica's entry among the voters.
+    /// The earliest time at which this follower may send the leader another request to change its own voter entry.
     pub own_entry_at_ms: i64,
 }
 
@@ -149,7 +149,8 @@ impl<L: RaftLog> Raft<L> {
             return false;
         }
         let leader = Some(NodeId(told.leader_id)).filter(|id| id.0 >= 0 && *id != self.local_id());
-        // An epoch without a leader may never get one, and an observer that entered it could no longer fetch.
+        // An observer moves to a later epoch only if that epoch has a leader: it may never get one, and the observer could then no longer
+        // fetch.
         let is_later = told.epoch > self.election.epoch.0 && (leader.is_some() || self.may_be_candidate());
         if is_later {
             self.enter_epoch(LeaderEpoch(told.epoch));
@@ -241,7 +242,7 @@ impl<L: RaftLog> Raft<L> {
     }
 }
 
-/// Extracts the leader information: `$said` has the id and epoch, and `$response` may have the address.
+/// Extracts the current leader from a response: `$said` has the leader id and epoch, and `$response` may have the leader's address.
 macro_rules! told {
     ($response:expr, $said:expr) => {
         $crate::machine::roles::LeaderInfo {
@@ -259,7 +260,7 @@ macro_rules! told {
 }
 pub(super) use told;
 
-/// The response of `$module` to a Vote, BeginQuorumEpoch or EndQuorumEpoch: they have one shape and three types.
+/// Builds a Vote, BeginQuorumEpoch or EndQuorumEpoch response. The three have the same structure but distinct Rust types.
 macro_rules! election_response {
     ($module:ident::$response:ident, $told:expr, $outcome:expr $(, $field:ident)?) => {{
         let told = $told;

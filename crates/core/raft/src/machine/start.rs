@@ -60,7 +60,8 @@ impl<L: RaftLog> Raft<L> {
     ) -> Result<Self, StartError> {
         let persisted = stored.unwrap_or(ElectionState::INITIAL);
         let last_epoch = log.end().epoch;
-        // The log has a later epoch than `quorum-state` if that file was lost or restored from an older copy.
+        // Use the log's last epoch if it is later than the one in `quorum-state`, which happens if that file was lost or restored from an
+        // older copy.
         let election = if last_epoch > persisted.epoch { ElectionState::of(last_epoch) } else { persisted };
         let in_snapshot = log.snapshots().last().map_or(Offset::ZERO, |latest| latest.id.end_offset);
         let mut raft = Raft {
@@ -73,7 +74,7 @@ impl<L: RaftLog> Raft<L> {
             leader_endpoints: Vec::new(),
             lost_elections: 0,
             high_watermark: in_snapshot.min(log.end().offset),
-            // The writes of a killed process may be only in the page cache.
+            // Treat the whole log as unsynced at startup, because the writes of a killed process may be only in the page cache.
             durable_end_offset: log.start_offset(),
             syncing: None,
             fetcher: Fetcher::default(),
@@ -111,8 +112,8 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// A restarted leader does not resume its epoch: a power loss may have dropped records, and an offset and epoch must identify a
-    /// single record.
+    /// Enters the initial Raft role after a restart. A former leader moves to the next epoch instead of resuming its own: a power loss
+    /// may have dropped records, and an offset and epoch must identify a single record.
     fn resume(&mut self) {
         planted!(
             self.config.planted,
@@ -131,7 +132,8 @@ impl<L: RaftLog> Raft<L> {
         self.schedule_election();
     }
 
-    /// A leader resigns and stays up to vote, because Kafka's followers reject each other's pre-votes until they time out.
+    /// Starts a graceful shutdown. A leader resigns and stays up to vote for its successor, because Kafka's followers reject each other's
+    /// pre-votes until they time out.
     pub(super) fn on_shutdown(&mut self) {
         let hands_over = matches!(self.state, State::Leader(_)) && !self.is_only_voter();
         let stay_ms = if hands_over { self.config.timeouts.election_ms } else { 0 };

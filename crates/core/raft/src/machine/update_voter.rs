@@ -81,7 +81,8 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// The result of a change arrives through the log. Only at `kraft.version` 0 does the response matter.
+    /// Handles the response to a request that changes this replica's voter entry. The response matters only at `kraft.version` 0;
+    /// otherwise the change arrives through the metadata log.
     pub(super) fn on_own_entry_response(&mut self, update: Option<UpdateRaftVoterResponse>) {
         let State::Follower(follower) = &mut self.state else { return };
         let is_settled =

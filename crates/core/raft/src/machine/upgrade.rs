@@ -1,4 +1,5 @@
-//! From static voters to voters in the log (KIP-853, `LeaderState.maybeAppendUpgradedKRaftVersion`).
+//! Upgrades the quorum from static voters to a voter set stored in the metadata log (KIP-853,
+//! `LeaderState.maybeAppendUpgradedKRaftVersion`).
 
 use super::{Now, ProposalError, Raft};
 use crate::control;

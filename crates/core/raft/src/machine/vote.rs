@@ -6,8 +6,8 @@
 //! | other roles in an epoch that has a leader | by the log | no |
 //! | any other | by the log | by the log, for one candidate in an epoch |
 //!
-//! By the log: yes if the candidate's log ends in a later epoch, or in the same one and is not shorter. An observer responds like a
-//! voter, because a record that it has not fetched yet may make it one.
+//! "By the log" means that the vote is granted if the candidate's log ends in a later epoch, or in the same epoch and is not shorter. An
+//! observer responds like a voter, because a record that it has not fetched yet may make it one.
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, planted};
 use headwater_protocol::messages::vote_request::{PartitionData, VoteRequest};
@@ -32,7 +32,8 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn vote(&mut self, voter_id: i32, asked: &PartitionData) -> Result<bool, ErrorCode> {
-        // A candidate's epoch is new, so its log cannot have records of that epoch.
+        // Except in a pre-vote, require the candidate's last log epoch to be below its election epoch, which is new and cannot have
+        // records yet.
         let latest_epoch = asked.replica_epoch.saturating_sub(i32::from(!asked.pre_vote));
         if asked.last_offset < 0 || !(0..=latest_epoch).contains(&asked.last_offset_epoch) {
             return Err(ErrorCode::InvalidRequest);
@@ -56,7 +57,8 @@ impl<L: RaftLog> Raft<L> {
             State::Leader(_) => return false,
             State::Follower(follower) if follower.is_leader_alive => return false,
             State::Unattached | State::Follower(_) if is_up_to_date => {
-                // Delay this replica's own election, because the sender's Vote request will follow.
+                // After granting a pre-vote, delay this replica's own election, because the candidate will send its real Vote request
+                // next.
                 self.timeout_at_ms = self.timeout_at_ms.max(self.now.monotonic_ms + 2 * TURN_MS);
             }
             // The sender has no leader and this replica's log is more recent, so start an election soon.

@@ -1,7 +1,7 @@
 //! Code shared by adding, removing and updating a voter (KIP-853).
 //!
-//! Sets that differ in one voter cannot have two majorities without a common member. So a change begins only when the one before is
-//! committed, and when the leader has committed a record of its own epoch, which rules out a change that an earlier leader began.
+//! Any majorities of two voter sets that differ in one voter overlap. So a voter change starts only after the previous one is committed,
+//! and after the leader has committed a record in its own epoch, which rules out a change that an earlier leader started.
 
 use headwater_base::{ErrorCode, Offset, planted};
 use headwater_protocol::messages::add_raft_voter_response::AddRaftVoterResponse;
@@ -121,7 +121,7 @@ impl<L: RaftLog> Raft<L> {
         Ok(Stage::Appended(self.log.end().offset))
     }
 
-    /// Keeps the request pending until `stage` completes, or responds with the error.
+    /// Keeps a voter change request pending until `stage` completes. If `stage` is an error, responds with it immediately.
     pub(super) fn await_stage(&mut self, asker: VoterChangeRequest, stage: Result<Stage, VoterChangeError>) {
         let deadline_ms = self.now.monotonic_ms + self.config.timeouts.request_ms;
         match (stage, &mut self.state) {

@@ -29,7 +29,7 @@ const EPOCH_WIDTH: usize = 10;
 pub struct SnapshotId {
     /// The snapshot's end offset, exclusive.
     pub end_offset: Offset,
-    /// Epoch of the last record.
+    /// The leader epoch of the last record that the snapshot includes.
     pub epoch: LeaderEpoch,
 }
 
@@ -95,7 +95,7 @@ impl SnapshotFile {
         match rest {
             SUFFIX => Some(SnapshotFile::Complete(id)),
             DELETED_SUFFIX => Some(SnapshotFile::Leftover),
-            // Kafka puts a random number between the id and the suffix.
+            // Match a partial snapshot file by its suffix only, because Kafka inserts a random number after the snapshot id.
             rest if rest.ends_with(PARTIAL_SUFFIX) => Some(SnapshotFile::Leftover),
             _ => None,
         }

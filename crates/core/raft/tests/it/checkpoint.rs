@@ -128,7 +128,7 @@ fn d17_every_cut_and_every_flipped_bit_is_seen() {
     for end in 0..file.len() {
         assert!(read(&file[..end]).is_err(), "cut to {end} of {}", file.len());
     }
-    // A batch's leader epoch is not covered by its checksum and does not matter here.
+    // Find the batch positions to exclude the leader epoch field from the corruption test, because the CRC does not cover it.
     let starts: Vec<usize> = {
         let mut walk = batches(&file);
         std::iter::from_fn(|| {

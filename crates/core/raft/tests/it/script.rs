@@ -59,7 +59,7 @@ fn run(command: &str, world: &mut World) {
     }
 }
 
-/// A line for each node that runs. A voter is its id, its directory and its port.
+/// One status line per running node. Each voter is shown with its node id, directory id and port.
 pub(crate) fn status(world: &World) -> Vec<String> {
     let mut lines = Vec::new();
     for (id, raft) in world.nodes.iter().enumerate().filter_map(|(id, node)| Some((id, node.raft.as_ref()?)))

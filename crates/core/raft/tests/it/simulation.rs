@@ -7,7 +7,8 @@ use headwater_raft::{Event, KRaftVersion, RaftLog, Timeouts};
 use crate::random::Random;
 use crate::world::{FaultProfile, World};
 
-/// A tenth of Kafka's timeouts, except the retry back-off: with less time between faults, a seed finds more.
+/// A tenth of Kafka's Raft timeouts, except the retry back-off. Shorter timeouts allow less time between faults, so each simulation run
+/// finds more bugs.
 const TIMEOUTS: Timeouts = Timeouts {
     fetch_ms: 200,
     election_ms: 100,

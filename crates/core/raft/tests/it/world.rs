@@ -38,7 +38,7 @@ pub(crate) fn voter(id: usize, directory: u128) -> VoterNode {
 pub(crate) struct Node {
     pub config: Config,
     pub raft: Option<Raft<MemoryLog>>,
-    /// The log while the node is stopped.
+    /// Holds the node's log while the node is stopped. A running node's Raft machine owns the log instead.
     pub disk: MemoryLog,
     pub election: Option<ElectionState>,
     pub life: u32,

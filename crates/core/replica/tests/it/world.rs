@@ -75,7 +75,7 @@ impl Node {
 
 pub struct World {
     nodes: BTreeMap<NodeId, Node>,
-    /// All versions of the metadata.
+    /// Every version of the simulated partition metadata so far, oldest first.
     metadata: Vec<Metadata>,
     /// Delayed fetches from connections that the follower has abandoned.
     late: Vec<Fetch>,
@@ -185,7 +185,7 @@ impl World {
         self.metadata.last().expect("the first version")
     }
 
-    /// The next version of the metadata.
+    /// Appends a copy of the latest controller metadata with the next partition epoch, and returns it for the caller to modify.
     fn change(&mut self) -> &mut Metadata {
         let mut next = self.newest().clone();
         next.registration.partition_epoch += 1;
@@ -329,7 +329,8 @@ impl World {
         node.proposals.extend(node.leads.as_mut().and_then(|leader| leader.propose(&known.brokers, now_ms)));
     }
 
-    /// The controller gets a leader's next proposal; a broker that it names may be fenced at the moment.
+    /// Simulates the controller handling this leader's next AlterPartition request. `is_fenced` treats a broker in the proposed ISR as
+    /// fenced.
     fn decide(&mut self, id: NodeId, is_fenced: bool) {
         let (node, known) = self.node(id);
         let leader_epoch = known.registration.leader_epoch;

@@ -29,7 +29,7 @@ type Findings = Vec<Rc<Incompatibility>>;
 #[derive(Clone, Copy)]
 struct Place<'a> {
     path: &'a str,
-    /// The innermost field and its record.
+    /// The innermost Avro field being compared, and the record type that declares it.
     field: Option<(&'a Field, &'a Node)>,
 }
 
@@ -164,13 +164,15 @@ impl<'a> Comparison<'a> {
         self.keep(missing_branch(writer, closest.as_deref(), place)).map(Some)
     }
 
-    /// Names match without their namespaces, aliases with them. Types without names always match.
+    /// Whether the reader's and writer's type names match. Names are compared without namespaces, and aliases with them. Unnamed types
+    /// always match.
     fn names_match(&mut self, reader: &Node, writer: &Node) -> Result<bool, Exhausted> {
         let (Some(reader), Some(writer)) = (&reader.naming, &writer.naming) else {
             return self.budget.spend(1).map(|()| true);
         };
         self.budget.spend_on_text(reader.name.0.len() + writer.name.0.len() * (1 + reader.aliases.len()))?;
-        // The stored text of a type in a namespace cannot express an alias in the null namespace.
+        // Do not match a null-namespace writer type against the aliases of a namespaced reader type, because the stored schema text
+        // cannot express such an alias.
         let can_be_alias = reader.name.namespace().is_empty() || !writer.name.namespace().is_empty();
         Ok(reader.name.simple() == writer.name.simple()
             || can_be_alias && reader.aliases.contains(&writer.name))
@@ -215,8 +217,8 @@ impl<'a> Comparison<'a> {
         let finding = match matches[..] {
             [written] => return self.compare_below("type", field.node, written.node, place),
             [] if field.default.is_some() => return Ok(Findings::new()),
-            // If the writer lacks a field whose enum has a default, Apache Avro compares the enum with the writer's record, and so
-            // reports another error type.
+            // Report TYPE_MISMATCH instead of a missing default, as Apache Avro does: if the writer lacks a field whose enum type has a
+            // default, it compares that enum with the writer's record.
             [] if is_enum_with_default => {
                 let mismatch = self.compare_below("type", field.node, writer_id, place)?;
                 let path = mismatch.first().map_or_else(String::new, |it| it.path.clone());

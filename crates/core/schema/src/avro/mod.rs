@@ -1,7 +1,7 @@
 //! Avro schemas, with the behaviour of Apache Avro 1.12 for Java, which Confluent's registry uses.
 //!
-//! A schema is a graph in one vector. A named type has one node however often it is used; every other type has one
-//! node for each place where it is written.
+//! A parsed Avro schema is a graph of type nodes, stored in one vector. A named type has a single node however often it is used; any
+//! other type has one node per occurrence.
 
 mod compatibility;
 mod outline;
@@ -31,7 +31,8 @@ type NodeId = usize;
 pub(crate) struct AvroSchema {
     nodes: Vec<Node>,
     root: NodeId,
-    /// The top-level types of the references. The stored text has only their names.
+    /// The top-level types of the referenced schemas. The schema text that the registry stores has only their names, not their
+    /// definitions.
     referenced: BTreeSet<NodeId>,
     /// A record in the null namespace that is used inside its own definition from another namespace. Avro 1.12 cannot
     /// resolve that name, but older versions could.
@@ -132,7 +133,7 @@ impl Primitive {
 }
 
 impl Name {
-    /// `namespace` applies only if `name` has no dot. The empty namespace is the null namespace.
+    /// Builds an Avro full name. `namespace` is used only if `name` has no dot; an empty one means the null namespace.
     fn new(name: &str, namespace: &str) -> Self {
         let (namespace, name) = name.rsplit_once('.').unwrap_or((namespace, name));
         Self(if namespace.is_empty() { name.to_owned() } else { format!("{namespace}.{name}") })

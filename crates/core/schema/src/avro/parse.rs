@@ -40,7 +40,7 @@ struct Parser {
     by_name: BTreeMap<Name, NodeId>,
     /// The types whose name was used before any definition.
     undefined: BTreeSet<NodeId>,
-    /// The records whose first definition is being parsed.
+    /// The stack of Avro record types whose first definition is still being parsed.
     open: Vec<NodeId>,
     unresolvable: Option<NodeId>,
     /// Second definitions of names, to be compared with the first when that is complete.
@@ -105,7 +105,7 @@ impl Parser {
         Ok(name)
     }
 
-    /// The node of a name, which is added as undefined if the name is new.
+    /// Returns the node of a named type, adding an unresolved node if the name has not been seen yet.
     fn declare(&mut self, name: &Name) -> NodeId {
         if let Some(id) = self.by_name.get(name) {
             return *id;
@@ -117,7 +117,7 @@ impl Parser {
         id
     }
 
-    /// A simple name is looked up in the enclosing namespace, then in the null namespace.
+    /// Resolves a type name. An unqualified name is looked up in the enclosing namespace, then in the null namespace.
     fn type_by_name(&mut self, name: &str, namespace: &str) -> Result<NodeId, SchemaError> {
         if let Some(primitive) = Primitive::from_name(name) {
             return Ok(self.add(Shape::Primitive(primitive), Object::default()));
@@ -322,7 +322,8 @@ fn enumeration(object: &Object, owner: &str) -> Result<Shape, SchemaError> {
     })
 }
 
-/// The default of a `float` or `double` field may be a string, so that it can be `NaN` or `Infinity`.
+/// Parses a number in Java's syntax. The default of a `float` or `double` field may be such a string, so that it can be `NaN` or
+/// `Infinity`.
 fn parse_java_double(text: &str) -> Option<f64> {
     let text = text.trim();
     match text.trim_start_matches(['+', '-']) {

@@ -1,6 +1,6 @@
 //! Prints a parsed Avro schema as text. A named type is written out where it is first used.
 //!
-//! None of the forms is Avro's Parsing Canonical Form: docs, defaults, aliases and unknown attributes stay.
+//! None of the output formats is Avro's Parsing Canonical Form: they all keep docs, defaults, aliases and unknown attributes.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ pub(crate) enum Form {
     Stored,
     /// The stored form with sorted attributes and aliases, and defaults converted to the type of their field.
     Normalized,
-    /// The stored form with the referenced types written out.
+    /// The schema as the registry stores it, but with the definitions of referenced types inlined.
     Resolved,
 }
 
@@ -34,7 +34,7 @@ type Members<'a> = Vec<(&'a str, Value)>;
 struct Printer<'a> {
     schema: &'a AvroSchema,
     normalize: bool,
-    /// Types that are written by name from here on.
+    /// The named types whose further uses are printed as a name instead of a full definition.
     written: BTreeSet<NodeId>,
 }
 
@@ -84,7 +84,8 @@ impl<'a> Printer<'a> {
 
     /// Prints the name of a named type, and returns the namespace for its nested types.
     fn naming(&self, naming: &'a Naming, enclosing: &'a str, members: &mut Members<'a>) -> &'a str {
-        // Confluent's normal form cannot express the null namespace inside another one.
+        // When normalizing, a type in the null namespace inherits the enclosing one, because Confluent's normalized form cannot express a
+        // nested null namespace.
         let inherits = self.normalize && naming.name.namespace().is_empty();
         let namespace = if inherits { enclosing } else { naming.name.namespace() };
         members.push(("name", naming.name.simple().into()));

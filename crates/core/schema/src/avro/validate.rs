@@ -70,8 +70,8 @@ fn check_names(node: &Node) -> Result<(), SchemaError> {
     }
 }
 
-/// A record's default can depend on the defaults of its fields, and every branch of a union is tried, so this walk
-/// can be endless or exponential without its budget.
+/// Validates field defaults within a work budget. A record's default can depend on its fields' defaults and every union branch is tried,
+/// so validation could otherwise be endless or exponential.
 struct Defaults<'a> {
     schema: &'a AvroSchema,
     budget: Budget,

@@ -21,7 +21,7 @@ pub struct Reader<'a> {
 #[derive(Default)]
 pub struct Blocks {
     items_left: u64,
-    /// The stated size of the current block, and the unread bytes of the record at its start.
+    /// The declared byte size of the current Avro array or map block, and the number of unread record bytes when the block began.
     size: Option<(usize, usize)>,
 }
 
@@ -47,7 +47,7 @@ impl<'a> Reader<'a> {
         self.strictness == Strictness::Strict
     }
 
-    /// Begins a value, which [`Reader::leave`] ends.
+    /// Counts a value against the limits on nesting depth and value count. Call [`Reader::leave`] after reading the value.
     #[inline]
     pub fn enter(&mut self) -> Result<(), DecodeError> {
         self.budget.descend().map_err(|Exhausted| {
@@ -96,7 +96,7 @@ impl<'a> Reader<'a> {
         self.fixed(length)
     }
 
-    /// As in Java, a lenient reader replaces bytes that are not UTF-8 with U+FFFD.
+    /// Reads an Avro string. In lenient mode, invalid UTF-8 is replaced with U+FFFD, as in Java.
     pub fn string(&mut self) -> Result<Cow<'a, str>, DecodeError> {
         let bytes = self.bytes()?;
         match str::from_utf8(bytes) {
@@ -121,7 +121,7 @@ impl<'a> Reader<'a> {
                 return Err(stop("the size of a block differs from that of its items"));
             }
             let count = self.long()?;
-            // A negative count is followed by the block's size.
+            // In an Avro array or map, a negative item count is followed by the block's size in bytes.
             match count {
                 0 => return Ok(false),
                 ..0 if self.is_strict() => blocks.size = Some((self.length()?, self.rest.len())),

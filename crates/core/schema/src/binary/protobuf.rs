@@ -172,7 +172,7 @@ pub fn write_bytes(out: &mut Vec<u8>, number: u64, bytes: &[u8]) {
     out.extend_from_slice(bytes);
 }
 
-/// The depth of a message inside one at `depth`.
+/// Returns the nesting depth `depth + 1`, or an error if that exceeds the limit for nested Protobuf messages.
 pub(crate) fn deeper(depth: usize) -> Result<usize, DecodeError> {
     if depth >= MAX_MESSAGE_DEPTH {
         return Err(above_limit(format_args!(

@@ -1,5 +1,4 @@
-//! From the text of one cell to a JSON value. Spreadsheets write numbers and dates by their locale, so a cell that has two
-//! readings is refused.
+//! Converts the text of a CSV cell to a JSON value. Spreadsheets format numbers and dates by locale, so an ambiguous cell is rejected.
 
 use super::parse;
 use crate::error::Quoted;
@@ -30,7 +29,8 @@ pub enum DecimalSeparator {
     Comma,
 }
 
-/// A cell that fits none of the types stays a string: the encoder reads it as a date or reports it.
+/// Converts a CSV cell to a JSON value of the field's type. A cell that matches no allowed type stays a string, which the encoder parses
+/// as a date or rejects.
 pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator) -> Walked<Value> {
     let text = cell.trim();
     let types = field.types;
@@ -46,7 +46,7 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
             other => return Ok(other.unwrap_or_else(|| cell.into())),
         }
     }
-    // An object can also name the branch of a union.
+    // Parse a JSON object even for a scalar field, because it may be a union value wrapped in its branch name.
     if types.intersects(Types::ARRAY | Types::OBJECT) && text.starts_with(['[', '{'])
         || text.starts_with("{\"")
     {
@@ -132,9 +132,10 @@ fn normalize(text: &str, decimal: char, thousands: char) -> Option<String> {
 }
 
 impl TimeField {
-    /// Rejects a plain number in a date or time field, unless it can only be in the field's own unit.
+    /// Rejects an integer given for a date or time field if its unit or epoch is ambiguous, such as a day count that could come from a
+    /// spreadsheet.
     fn check_number(self, text: &str) -> Walked {
-        // Only integers need this check: the encoder rejects a fractional date or time.
+        // Skip the unit ambiguity check unless the cell is an integer; the encoder rejects fractional dates and times anyway.
         let Some(number) = Decimal::parse_integer::<i64>(text).map(i128::from) else { return Ok(()) };
         let problem = match self {
             Self::Date => {

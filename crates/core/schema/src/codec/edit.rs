@@ -18,8 +18,8 @@ impl RecordCodec {
         match &self.model {
             Model::Json(_) => out.extend(edited),
             Model::Avro(schema) => {
-                // Check that the original survives a JSON round trip. An encoding error is ignored, because the edit must have replaced
-                // the value that causes it.
+                // Reject the edit if converting the original record to JSON and back would change it. If that conversion fails, continue:
+                // the edited record was encoded, so the edit must have replaced the offending value.
                 if let Ok(unedited) = self.through_json(original)
                     && self.print(&unedited)? != self.print(original)?
                 {

@@ -51,7 +51,8 @@ pub struct Frame<'a> {
 }
 
 impl<'a> Frame<'a> {
-    /// `header` is the value of the last [`KEY_ID_HEADER`] or [`VALUE_ID_HEADER`]. If there is one, `data` has no prefix.
+    /// Reads the schema id of a key or value. `header` is the value of the last [`KEY_ID_HEADER`] or [`VALUE_ID_HEADER`]; if it is
+    /// present, `data` has no schema id prefix.
     pub fn read(header: Option<&'a [u8]>, data: &'a [u8]) -> Result<Self, RecordError> {
         let place = if header.is_some() { "the header with its schema id" } else { "it" };
         let refuse = |problem: std::fmt::Arguments<'_>| stop(format_args!("{place} {problem}")).finish(None);
@@ -84,7 +85,7 @@ impl RecordCodec {
             SchemaId::Guid(guid) => [&[MAGIC_GUID][..], &guid].concat(),
         };
         if let Model::Protobuf(messages, message) = &self.model {
-            // The first message is so common that it is written as no indexes at all.
+            // Confluent's wire format encodes the common message index `[0]`, the schema's first message, as an empty list.
             let indexes = Some(messages.indexes(*message)).filter(|it| *it != [0]).unwrap_or_default();
             for number in [indexes.len()].iter().chain(&indexes) {
                 write_varint(&mut prefix, to_zigzag(*number as i64));
@@ -93,7 +94,8 @@ impl RecordCodec {
         prefix
     }
 
-    /// The record in a frame of this schema, and its codec: for Protobuf, that of the message which the frame names.
+    /// Returns the payload of a framed key or value, and the codec to decode it. For Protobuf, the frame's message indexes select the
+    /// codec.
     pub fn open<'a>(&self, frame: &Frame<'a>) -> Result<(Self, &'a [u8]), RecordError> {
         let mut rest = frame.after_id;
         let model = match &self.model {

@@ -1,4 +1,5 @@
-//! One API for the records of all three schema types. Each type's own part is in its module `records`.
+//! A common API to validate and convert Avro, Protobuf and JSON Schema records. The format-specific code is in each format's `records`
+//! module.
 
 mod cell;
 mod edit;

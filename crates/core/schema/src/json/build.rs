@@ -180,7 +180,7 @@ impl<'a> Subschema<'_, 'a> {
         }
         Ok(Node {
             shape,
-            // Confluent does not count a null default in the newer drafts.
+            // In the newer JSON Schema drafts, treat `"default": null` as no default, as Confluent does.
             has_default: self
                 .get("default")
                 .is_some_and(|default| *default != Value::Null || !self.is_modern()),
@@ -197,13 +197,13 @@ impl<'a> Subschema<'_, 'a> {
         let mut parts = Vec::new();
         if let Some(reference) = self.string("$ref") {
             parts.push(self.reference(reference)?);
-            // Up to draft 7 the keywords beside a `$ref` are ignored.
+            // Up to JSON Schema draft 7, the sibling keywords of a `$ref` are ignored.
             if !self.is_modern() {
                 return Ok(parts);
             }
         }
         if self.is_modern() {
-            // In the newer drafts Confluent checks `$defs` even if nothing refers to them.
+            // In the newer JSON Schema drafts, validate `$defs` even if nothing refers to them, as Confluent does.
             self.schema_map("$defs");
             if let Some(reference) = self.string("$dynamicRef").or_else(|| self.string("$recursiveRef")) {
                 parts.push(self.reference(reference)?);

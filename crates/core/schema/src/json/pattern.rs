@@ -1,7 +1,7 @@
 //! The regular expressions of `pattern` and `patternProperties`.
 //!
-//! They may use lookaround and backreferences, which `regex` does not have because it guarantees linear time. So a
-//! pattern is registered after a check of its structure only, and [`compile`] fails for some valid patterns.
+//! JSON Schema patterns may use lookaround and backreferences, which the linear-time `regex` crate lacks. Registration therefore checks
+//! only a pattern's structure, and [`compile`] fails for some valid patterns.
 
 use headwater_java::regex::{Ascii, translate};
 use regex::{Regex, RegexBuilder};

@@ -14,7 +14,7 @@ const DEFAULT_BASE: &str = "schema:/";
 #[derive(Clone)]
 pub struct Location<'a> {
     pub value: &'a Value,
-    /// The base URI around the value; [`Resolver::enter`] applies the value's own `$id`.
+    /// The base URI that this JSON value inherits from its enclosing schema. [`Resolver::enter`] applies the value's own `$id`.
     pub base: Rc<str>,
     pub draft: Draft,
     is_document: bool,
@@ -39,7 +39,8 @@ impl<'a> Location<'a> {
 pub struct Resolver<'a> {
     /// Documents, subschemas with an `$id`, and anchors, by absolute URI.
     by_uri: BTreeMap<String, Location<'a>>,
-    /// The references by their names, for a `$ref` that is written the same way under another base URI.
+    /// The referenced schemas by reference name. Used to resolve a `$ref` that matches the name literally but appears under a different
+    /// base URI.
     by_name: BTreeMap<&'a str, Location<'a>>,
     uri_bytes: Budget,
 }
@@ -134,7 +135,7 @@ impl<'a> Resolver<'a> {
             return Ok(self.by_uri.get(&format!("{base}#{fragment}")).cloned());
         }
         match (self.follow(document.clone(), &pointer)?, pointer.strip_prefix("/$defs/")) {
-            // Confluent resolves `$defs` in a `$ref` against a document that has `definitions` instead.
+            // If a `/$defs/` pointer does not resolve, try `/definitions/` instead, as Confluent does.
             (None, Some(rest)) => self.follow(document, &format!("/definitions/{rest}")),
             (found, _) => Ok(found),
         }

@@ -1,16 +1,15 @@
-//! The entities of a JSON Schema. A path alternates between the kind of a subschema and the step into it, as in
-//! `object.lines.array.oneof.1.object.id`.
+//! Finds the objects and properties of a JSON Schema that can have tags. A tag path alternates between a subschema's kind and the name or
+//! index of its child, as in `object.lines.array.oneof.1.object.id`.
 //!
-//! Confluent numbers the subschemas of a combination by their kinds and titles, not in the order written. It also
-//! regards a list of types as an `anyof`, and several kinds of constraint in one subschema as an `allof`. These implied
-//! steps may be left out of a path.
+//! In a tag path, Confluent numbers the subschemas of `allOf`, `anyOf` and `oneOf` by kind and title, not in source order. It also treats
+//! a list of types as an `anyof`, and several kinds of constraint in one subschema as an `allof`. A path may omit these implied segments.
 
 use super::Combinator;
 use crate::limits::Exhausted;
 use crate::tags::{EntityType, Walk};
 use crate::value::{Object, Value};
 
-/// The kinds of constraint, in the order in which they are numbered.
+/// The kinds of JSON Schema constraint. Their order determines the index of a subschema in a tag path.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
     Array,
@@ -29,7 +28,8 @@ enum Kind {
     String,
 }
 
-/// A tag path, with and without the segments of implied `allof` and `anyof` combinations.
+/// The path by which a tag addresses a JSON Schema element, in two forms: with and without the segments for implicit `allof` and `anyof`
+/// combinations.
 #[derive(Default)]
 struct Path {
     full: String,
@@ -41,7 +41,8 @@ impl Path {
         Ok(Self { full: walk.join(&self.full, step)?, short: walk.join(&self.short, step)? })
     }
 
-    /// The tag path of one of a subschema's `kinds` of constraint. Several kinds imply a combination.
+    /// The tag path for the constraints of one `kind` in a subschema. A subschema with several `kinds` counts as a combined schema, so
+    /// the path gains `step` and the kind's index.
     fn among(&self, walk: &mut Walk<'_>, step: &str, kinds: &[Kind], kind: Kind) -> Result<Self, Exhausted> {
         let full = match kinds.iter().position(|it| *it == kind) {
             Some(index) if kinds.len() > 1 => walk.join(&self.full, &format!("{step}.{index}"))?,
@@ -117,7 +118,7 @@ fn rank(schema: &Value) -> impl Ord + use<> {
 }
 
 pub(crate) fn walk_entities(walk: &mut Walk<'_>, root: &mut Value) -> Result<(), Exhausted> {
-    // A stack in place of recursion. Each subschema has its path, and whether it is that of a property.
+    // Traverse with an explicit stack to avoid recursion. Each entry is a subschema, its tag path, and whether it defines a property.
     let mut pending = vec![(root, Path::default(), false)];
     while let Some((schema, path, is_property)) = pending.pop() {
         let Value::Object(schema) = schema else { continue };
@@ -128,7 +129,7 @@ pub(crate) fn walk_entities(walk: &mut Walk<'_>, root: &mut Value) -> Result<(),
         let typed = path.among(walk, "allof", &kinds, kind_of_types(&types).unwrap_or(Kind::Empty))?;
         let object = typed.among(walk, "anyof", &types, Kind::Object)?.then(walk, "object")?;
         if types.contains(&Kind::Object) {
-            // The tags of a property are listed only once, as those of the field.
+            // List the tags of an object-typed property only once, as field tags, and not again as record tags.
             let listed = Some(object.full.as_str()).filter(|_| !is_property);
             walk.visit_object(EntityType::Record, listed, &[&object.full, &object.short], schema);
         }

@@ -4,7 +4,7 @@
 pub struct File {
     pub syntax: Option<Syntax>,
     pub package: Option<String>,
-    /// Weak imports are not kept, as in Confluent's stored text.
+    /// The file's imports. Weak imports are dropped, as in Confluent's stored schema text.
     pub imports: Vec<String>,
     pub public_imports: Vec<String>,
     pub options: Vec<ProtoOption>,
@@ -73,7 +73,7 @@ pub struct Group {
     pub number: i32,
     /// The options of the group's field.
     pub options: Vec<ProtoOption>,
-    /// The type that the group declares. The field has its name in lower case.
+    /// The message type that a Protobuf group declares. The group's field is named after this type, in lower case.
     pub message: Message,
 }
 
@@ -269,7 +269,7 @@ impl OptionValue {
         if let Self::List(items) = self { items } else { std::slice::from_ref(self) }
     }
 
-    /// Turns `.b.c = 1` into `{ b: { c: 1 } }`.
+    /// Rewrites a Protobuf option's dotted member path as nested maps: `.b.c = 1` becomes `{ b: { c: 1 } }`.
     pub fn members_to_maps(self) -> Self {
         match self {
             Self::Member(member) => Self::Map(vec![(member.name, member.value.members_to_maps())]),

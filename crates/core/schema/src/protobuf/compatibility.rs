@@ -41,7 +41,8 @@ pub(crate) fn incompatibilities(
 struct Comparison<'a> {
     symbols: Pair<&'a Symbols<'a>>,
     same_dependencies: bool,
-    /// Whether each pair of referenced messages is compatible. It counts as compatible while it is being compared.
+    /// Cached compatibility results for pairs of messages from referenced schemas. A pair counts as compatible while its comparison is in
+    /// progress, which ends recursion.
     referenced: BTreeMap<Pair<&'a str>, bool>,
     findings: Findings,
     budget: Budget,
@@ -50,7 +51,7 @@ struct Comparison<'a> {
 /// The full names of the two messages that are being compared.
 type Scopes<'a> = Pair<&'a str>;
 
-/// A field in both schemas.
+/// The reader's and writer's definitions of the field being compared, with their enclosing messages and the path for error reports.
 #[derive(Clone, Copy)]
 struct Place<'a> {
     fields: Pair<&'a Field>,
@@ -61,7 +62,7 @@ struct Place<'a> {
 /// A field type, classified by its wire encoding.
 #[derive(Clone, Copy)]
 enum Kind<'a> {
-    /// Scalars and enums with the same encoding share this name.
+    /// A scalar or enum type, identified by a name that all types with the same wire encoding share.
     Scalar(&'a str),
     Map {
         key: &'a str,
@@ -162,8 +163,8 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// Takes the fields that the reader has in a oneof out of `independent`, the writer's fields outside oneofs.
-    /// Two of them in one oneof lose data, because a record may have both.
+    /// Checks fields that are outside any oneof in the writer schema but inside one in the reader schema, and removes them from
+    /// `independent`. Moving two into the same oneof loses data, because a record may set both.
     fn moves_into_oneofs(
         &mut self,
         messages: Pair<&Message>,
@@ -318,7 +319,7 @@ impl<'a> Comparison<'a> {
         }
         self.referenced.insert(names, true);
         let before = self.findings.count();
-        // A step through a field takes several stack frames, so it counts as two levels.
+        // Count an extra recursion level, because following a field to its message type takes several stack frames.
         self.budget.descend()?;
         self.message(Pair { reader, writer }, names, &format!("#/{}", local_names.reader.replace('.', "/")))?;
         self.budget.ascend();

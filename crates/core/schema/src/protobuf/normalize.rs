@@ -14,7 +14,8 @@ use super::symbols::{Definition, Symbols, qualify};
 use crate::SchemaError;
 use crate::limits::{Budget, MAX_STEPS};
 
-/// With `merges_paths`, the options `(a).b.c` and `(a).b.d` give one message `b`, and otherwise a list of two.
+/// Normalizes a `.proto` file. With `merges_paths`, the options `(a).b.c` and `(a).b.d` are merged into one message `b`; otherwise `b`
+/// becomes a list of two messages.
 pub fn normalize(mut file: File, symbols: &Symbols<'_>, merges_paths: bool) -> Result<File, SchemaError> {
     let mut normalizer = Normalizer { symbols, budget: Budget::new(MAX_STEPS), merges_paths };
     let scope = file.package.as_deref().unwrap_or_default();
@@ -147,7 +148,7 @@ impl<'a> Normalizer<'a> {
             }
             if let FieldType::Map { value, .. } = &mut field.field_type {
                 field.label = None;
-                // Confluent accepts an undefined type as a map's value.
+                // Leave a map's value type unchanged if it is undefined, because Confluent accepts such a schema.
                 if let Some((full_name, _)) = self.symbols.find_type(scope, value, &mut self.budget)? {
                     *value = format!(".{full_name}");
                 }
@@ -206,7 +207,7 @@ impl<'a> Normalizer<'a> {
         Ok(())
     }
 
-    /// Inside a map or a list, a list of one item becomes that item.
+    /// Normalizes an option value inside a map or list, and replaces a one-element list with its element.
     fn nested_value(&mut self, scope: &str, value: &mut OptionValue) -> Result<(), SchemaError> {
         self.value(scope, value)?;
         if let OptionValue::List(items) = value
@@ -237,8 +238,8 @@ fn is_message(value: &OptionValue) -> bool {
     matches!(value, OptionValue::Map(_) | OptionValue::Member(_))
 }
 
-/// The values of a key that is in several messages become a list without duplicates. But a path such as `(a).b.c` can only lead
-/// through singular fields, so the values of its `b` are merged.
+/// Merges the message values of one option. A key that occurs in several gets a list of its distinct values. A key in a dotted path, such
+/// as `b` in `(a).b.c`, must be a singular field, so its values are merged instead.
 fn merge_messages(messages: &[&OptionValue]) -> OptionValue {
     let mut by_key: BTreeMap<&String, Vec<&OptionValue>> = BTreeMap::new();
     for message in messages {
@@ -267,7 +268,7 @@ fn merge_messages(messages: &[&OptionValue]) -> OptionValue {
     OptionValue::Map(entries.collect())
 }
 
-/// About the bytes of a value's text.
+/// The approximate size of an option value's text, in bytes.
 fn size(value: &OptionValue) -> usize {
     2 + match value {
         OptionValue::String(text) | OptionValue::Word(text) => text.len(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::ast::{FieldType, OptionValue, ProtoOption};
 use super::scanner::{Parsed, Scanner, is_word_byte};
 
-/// The rest of an `option` statement.
+/// Parses an `option` statement after its keyword.
 pub fn statement(scanner: &mut Scanner<'_>) -> Parsed<ProtoOption> {
     let option = option(scanner)?;
     scanner.expect(b';')?;
@@ -130,7 +130,8 @@ pub fn merge_entries(written: impl IntoIterator<Item = (String, OptionValue)>) -
     entries
 }
 
-/// A key with its colon, which is optional before a map. An extension keeps its square brackets.
+/// Parses a key in an option's `{ … }` value and its colon, which is optional before a nested `{ … }`. An extension name keeps its square
+/// brackets.
 fn map_key(scanner: &mut Scanner<'_>) -> Parsed<String> {
     let key = if scanner.eat(b'[')? {
         let name = scanner.word("the name of an extension")?;

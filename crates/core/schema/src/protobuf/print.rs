@@ -1,5 +1,5 @@
-//! The layout of stored `.proto` text. Every line break and space counts for the GUID, including the indentation of
-//! empty lines.
+//! Prints a Protobuf schema as the `.proto` text that the registry stores. The schema's GUID is a hash of that text, so all whitespace
+//! matters, including the indentation of empty lines.
 
 use std::fmt::Display;
 
@@ -31,7 +31,8 @@ struct Printer {
 }
 
 impl Printer {
-    /// Indentation can make the text hundreds of times longer than its source, so printing stops at the limit.
+    /// Whether the output exceeds the schema size limit, at which printing stops. Indentation can make the text hundreds of times longer
+    /// than its source.
     fn is_full(&self) -> bool {
         self.text.len() > MAX_SCHEMA_BYTES
     }

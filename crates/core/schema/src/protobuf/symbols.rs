@@ -73,7 +73,7 @@ impl<'a> Symbols<'a> {
         find(&self.types, scope, name, budget)
     }
 
-    /// [`Self::find_type`] for a type that must be defined.
+    /// Resolves a type name like [`Self::find_type`], but fails if the type is undefined.
     pub fn require_type(
         &self,
         scope: &str,

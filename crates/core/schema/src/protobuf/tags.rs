@@ -1,5 +1,5 @@
-//! The entities of a Protobuf schema. A path is the name of a message without the package, then the name of a field,
-//! optionally after that of its oneof. The tags are in the options `confluent.message_meta` and `confluent.field_meta`.
+//! Finds the messages and fields of a Protobuf schema that can have tags. A tag path is the message name without the package, an optional
+//! oneof name, and the field name. The tags are in the options `confluent.message_meta` and `confluent.field_meta`.
 
 use super::ast::{Message, OptionValue, ProtoOption};
 use super::options::merge_entries;
@@ -28,8 +28,8 @@ pub fn walk_entities(walk: &mut Walk<'_>, messages: &mut [Message], scope: &str)
     Ok(())
 }
 
-/// Visits the tags of a message or field. Their option can be written in several parts; an edit replaces them with one, in the position
-/// of the first.
+/// Visits the tags of a Protobuf message or field. The Confluent meta option that holds them may be split over several option statements;
+/// an edit replaces those with one, at the position of the first.
 fn visit(
     walk: &mut Walk<'_>,
     entity_type: EntityType,

@@ -98,7 +98,7 @@ impl Stop {
         self.0.cause == Cause::Limit
     }
 
-    /// Whether the value does not fit, so that another alternative may be tried.
+    /// Whether the error is only a mismatch between value and type, so that another alternative, such as a union branch, may be tried.
     pub(crate) fn is_mismatch(&self) -> bool {
         self.0.cause == Cause::Mismatch
     }

@@ -48,7 +48,8 @@ impl BitOr for Types {
     }
 }
 
-/// The schema lookups for mapping columns to fields. An owner is a record, message or object, by its position in the schema.
+/// Looks up a schema's fields in order to map columns to them. `owner` is the index, within the schema, of an Avro record, Protobuf
+/// message or JSON object.
 pub(crate) trait Fields {
     fn names(&self, owner: usize) -> Vec<&str>;
     /// Looks up a field of a record, message or object; `None` if it cannot have a field of this name.
@@ -59,7 +60,7 @@ pub(crate) trait Fields {
 pub(crate) struct FieldInfo {
     pub types: Types,
     pub is_required: bool,
-    /// The position in the schema of the field's type, if that type has nested fields.
+    /// If the field's type has nested fields: the index of that type in the schema, used to look them up.
     pub owner: Option<usize>,
     /// Set if a number in this field is a date or a time.
     pub time: Option<TimeField>,

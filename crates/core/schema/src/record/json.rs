@@ -29,13 +29,14 @@ impl Default for JsonOptions {
     }
 }
 
-/// The form in which Avro records are printed. Both forms are read; the style decides where a text fits both.
+/// The JSON form in which Avro records are printed. Both forms are accepted as input; the style decides how JSON that is valid in both is
+/// read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AvroStyle {
     /// Avro's JSON encoding: a union is `{"string":"a"}`, and logical types appear as their underlying types.
     Standard,
-    /// A union is its bare value, unless that would be read as another branch. A decimal is a number, and dates and times are
-    /// as in RFC 3339. A string for a decimal is read as its digits, unless it has a control character.
+    /// Plain JSON: a union value has no type wrapper unless it would be read as another branch, decimals are numbers, and dates and times
+    /// follow RFC 3339. On input, a string for a decimal is parsed as a number unless it contains a control character.
     Plain,
 }
 

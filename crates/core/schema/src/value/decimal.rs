@@ -57,7 +57,8 @@ impl Decimal {
         let Ok(zeros) = usize::try_from(self.exponent - divisor.exponent) else {
             return Some(self.digits.is_empty());
         };
-        // 128 trailing zeros are enough: each adds only the prime factors 2 and 5, and the modulus has fewer than 128 of each.
+        // Append at most 128 trailing zeros. More cannot affect divisibility: each adds only the prime factors 2 and 5, and the modulus
+        // has fewer than 128 of each.
         let digits = self.digits.bytes().chain(std::iter::repeat_n(b'0', zeros.min(128)));
         Some(digits.fold(0, |rest, digit| (rest * 10 + u128::from(digit - b'0')) % modulus) == 0)
     }

@@ -1,7 +1,7 @@
 //! A JSON value that keeps the order of members and the digits of numbers.
 //!
-//! The stored text of a schema, and with it its id and GUID, depends on both. `serde_json` keeps them only with
-//! features that would change it for every crate in the binary.
+//! A schema's stored text, and thus its id and GUID, depends on member order and on the exact digits of numbers. `serde_json` preserves
+//! those only with Cargo features that would affect every crate in the binary.
 
 pub mod decimal;
 pub mod number;

@@ -12,7 +12,7 @@ pub fn java_double(number: f64) -> Value {
     if number.is_finite() { Value::Number(text) } else { text.as_str().into() }
 }
 
-/// A `float` through its shortest digits, so that 0.1 does not become 0.10000000149011612.
+/// Converts a `float` to JSON using its shortest decimal form, so that 0.1 does not become 0.10000000149011612.
 pub fn java_float(number: f32) -> Value {
     java_double(number.to_string().parse().unwrap_or(f64::NAN))
 }

@@ -19,7 +19,7 @@ pub fn parse_record(text: &str) -> Result<Value, SchemaError> {
     Parser { values_left: MAX_JSON_VALUES, ..Parser::new(text, false) }.document()
 }
 
-/// As [`parse_record`], but refuses an object that has a member twice with different values.
+/// Parses JSON like [`parse_record`], but rejects an object that has the same member twice with different values.
 pub fn parse_input(text: &str) -> Result<Value, SchemaError> {
     Parser { values_left: MAX_JSON_VALUES, allows_duplicates: false, ..Parser::new(text, false) }.document()
 }

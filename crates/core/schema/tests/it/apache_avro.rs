@@ -23,7 +23,7 @@ fn parse(text: &Value) -> Option<Schema> {
 pub fn record(row: &Value) -> Option<(RecordCodec, Vec<u8>)> {
     let bytes = from_hex(row["record"].as_str()?);
     let schema = parse(&row["old"]).expect("Java accepts it");
-    // In Kafka a record of the type `bytes` has no length.
+    // Strip the length prefix if the top-level type is `bytes`, because Confluent's serializers omit it.
     let is_bytes = schema.canonical() == r#""bytes""# || schema.canonical().starts_with(r#"{"type":"bytes""#);
     let length = if is_bytes { 1 + bytes.iter().take_while(|byte| **byte >= 0x80).count() } else { 0 };
     Some((in_style(&schema.codec().expect("it compiles"), AvroStyle::Standard), bytes[length..].to_vec()))
@@ -51,7 +51,8 @@ fn texts_and_incompatibilities_equal_javas() {
         } else if let (Some(old), Some(new), Some(expected)) = (old, new, row["reasons"].as_str()) {
             let ours = reasons(&new, &old);
             verdicts[usize::from(ours.is_empty())] += 1;
-            // Java throws if two aliases match, and Confluent then reports the pair as incompatible.
+            // Accept any incompatibility where Apache Avro throws because two aliases match; Confluent reports such schemas as
+            // incompatible.
             if ours != expected && (expected != "fails" || ours.is_empty()) {
                 differences.push(format!("reasons {ours:?}: {row}"));
             }

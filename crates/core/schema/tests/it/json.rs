@@ -61,7 +61,8 @@ fn a_shared_definition_is_reported_at_each_place() {
 
 #[test]
 fn a_failed_alternative_leaves_no_false_result_for_a_recursive_type() {
-    // While `outer` is tried as an alternative, `inner` looks compatible only because `outer` is still in progress.
+    // While the recursive type `outer` is being compared as an alternative, `inner` is provisionally assumed compatible. That result must
+    // be discarded when the alternative fails.
     let with = |type_name: &str, alternative: Value| {
         json!({
             "properties": {"a": alternative, "b": {"$ref": "#/definitions/inner"}},
@@ -81,8 +82,8 @@ fn a_failed_alternative_leaves_no_false_result_for_a_recursive_type() {
 #[test]
 fn alternatives_are_matched_one_to_one_in_any_order() {
     let short = |length: u32| json!({"type": "string", "maxLength": length});
-    // The first old `oneOf` alternative is compatible with both new ones. It must take the second, because the other old one needs the
-    // first.
+    // Greedy matching of `oneOf` alternatives would fail here: the old `maxLength` 1 fits both 9 and 2, but must be paired with 2,
+    // because 5 fits only 9.
     assert_eq!(
         backward(&json!({"oneOf": [short(1), short(5)]}), &json!({"oneOf": [short(9), short(2)]})),
         ""

@@ -7,7 +7,7 @@ use headwater_schema::{Schema, SchemaType};
 
 use crate::{reasons, register};
 
-/// Runs on three quarters of the stack that the crate promises to need at most, which leaves the rest to its callers.
+/// Runs a test on a 1.5 MiB stack. The crate promises to work on a 2 MiB stack, and this leaves a quarter of that for its callers.
 pub fn on_small_stack(test: impl FnOnce() + Send + 'static) {
     std::thread::Builder::new()
         .stack_size(1536 << 10)

@@ -21,7 +21,8 @@ fn splice<T: Clone>(random: &mut Random, items: &[T], donor: &[T]) -> Vec<T> {
     items
 }
 
-/// Runs `case` ten times for each seed. It returns whether its input was accepted, and both outcomes must occur.
+/// Runs `case` ten times per seed. `case` returns whether its random input was accepted; the test fails unless both accepted and rejected
+/// inputs occur.
 fn for_each_seed(case: impl Fn(&mut Random) -> bool + std::panic::RefUnwindSafe) {
     let seeds = seeds(100).end.max(50);
     let accepted_of = |seed| {
@@ -74,7 +75,7 @@ fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
     }
     let again =
         Schema::parse(kind, schema.canonical(), &[]).unwrap_or_else(|error| panic!("{error}: {text}"));
-    // Like Java, the stored text drops the leading dot of an Avro name, which changes its meaning.
+    // Skip Avro names with a leading dot: as in Java, the stored text drops the dot, which changes the name's meaning.
     if kind == SchemaType::Avro && text.contains("\".") {
         return true;
     }
@@ -95,7 +96,7 @@ fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
         );
         let normalized =
             register(kind, &schema.normalized(), &[]).unwrap_or_else(|error| panic!("{error}: {text}"));
-        // Protobuf's stored form has `default` and `json_name` last, but its normal form sorts them.
+        // Exempt Protobuf from this check: its stored form puts `default` and `json_name` last, whereas its normalized form sorts them.
         assert!(kind == SchemaType::Protobuf || normalized.canonical() == schema.normalized(), "{text}");
         assert_eq!(normalized.normalized(), schema.normalized(), "{text}");
         for formatted in
@@ -143,7 +144,7 @@ fn mutated_json_schema_keeps_the_laws_and_parses_as_with_serde_json() {
     });
 }
 
-/// `1e0` is stored as `1`, which `serde_json` reads as another type.
+/// Converts all JSON numbers to floats for comparison, because `1e0` is stored as `1`, which `serde_json` reads as an integer.
 fn as_floats(value: Value) -> Value {
     match value {
         Value::Number(number) => number.as_f64().into(),
@@ -225,9 +226,10 @@ fn a_mutated_protobuf_record_prints_only_if_it_is_valid() {
         let bytes = splice(random, original, donor);
         match (codec.validate(&bytes), to_json(codec, &bytes)) {
             (Err(invalid), json) => assert_eq!(json, Err(invalid), "{bytes:?}"),
-            // A proto2 enum refuses an unknown number in JSON.
+            // The printed JSON must be accepted as input, unless it has an unknown number for a proto2 enum.
             (Ok(()), Ok(json)) => assert!(check_json_laws(codec, &json) || json.contains("size"), "{json}"),
-            // These well-known types have values without a JSON form.
+            // A valid record may fail to print only because of an `Any`, `Duration`, `Timestamp` or `FieldMask` value that has no JSON
+            // form.
             (Ok(()), Err(error)) => {
                 assert!(
                     ["any", "duration", "time", "mask"].iter().any(|it| error.field.contains(it)),

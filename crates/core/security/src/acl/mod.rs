@@ -52,7 +52,7 @@ pub enum Rule<'a> {
     NoMatchingAcl,
     /// There is no ACL for the resource.
     NoAcl {
-        /// `allow.everyone.if.no.acl.found`.
+        /// Whether access to the resource without ACLs is allowed, as set by `allow.everyone.if.no.acl.found`.
         allows: bool,
     },
 }
@@ -94,7 +94,7 @@ impl StandardAuthorizer {
         self.authorize_by(matching(acls, resource), client, operation)
     }
 
-    /// As [`Self::authorize`], given the ACLs whose patterns match the resource.
+    /// Authorizes an operation like [`Self::authorize`], using the given ACLs, whose patterns must match the resource.
     #[must_use]
     pub fn authorize_by<'a>(
         &self,

@@ -64,7 +64,7 @@ impl ProtectedResources {
 }
 
 impl StandardAuthorizer {
-    /// As [`Self::authorize`], on a node with protected resources.
+    /// Authorizes an operation like [`Self::authorize`], but a wildcard ACL does not grant access to a protected resource.
     #[must_use]
     pub fn authorize_protecting<'a>(
         &self,
@@ -81,7 +81,7 @@ impl StandardAuthorizer {
         }
     }
 
-    /// As [`Self::authorize_by`], for a protected resource.
+    /// Authorizes an operation on a protected resource like [`Self::authorize_by`], except that a wildcard ACL does not grant access.
     #[must_use]
     pub fn authorize_protected_by<'a>(
         &self,

@@ -165,7 +165,8 @@ fn s1_the_rules_are_those_of_the_reference() {
         let (question, answer) = line.rsplit_once('\t').expect("question and answer");
         assert_eq!(question, case.text(), "seed {seed}: write the questions anew");
         let (one, some) = case.outcome();
-        // Kafka misses the ACL for `*` here; the model covers these cases.
+        // Allow a different decision if the resource name starts with `*`, where Kafka misses the wildcard ACL. The comparison with the
+        // model covers these cases.
         let is_for_all =
             |acl: &AclBinding| acl.pattern.name == "*" && acl.pattern.pattern_type == PatternType::Literal;
         let differs = case.name == "*a" && case.acls.iter().any(is_for_all);

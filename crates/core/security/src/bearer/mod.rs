@@ -36,7 +36,8 @@ impl From<InvalidToken> for Refusal {
     }
 }
 
-/// `n,[a=AUTHORIZED],^Aauth=Bearer TOKEN^A[KEY=VALUE^A…]^A`. Kafka's built-in handlers ignore the extensions.
+/// The client's initial OAUTHBEARER message: `n,[a=AUTHORIZED],^Aauth=Bearer TOKEN^A[KEY=VALUE^A…]^A`. Kafka's built-in handlers ignore
+/// the extensions.
 pub(crate) struct Message<'a> {
     authorized: &'a str,
     pub(crate) token: &'a str,

@@ -8,7 +8,7 @@ use super::*;
 
 const NOW_MS: i64 = 1_000_000;
 
-/// A token whose claims `more` can override, because the last duplicate wins.
+/// Builds an unsigned JWT with default claims. The JSON members in `more` are appended, and override defaults of the same name.
 fn token(more: &str) -> String {
     let claims = format!(r#"{{"sub":"alice","iat":900,"exp":1100,"aud":"kafka","iss":"us",{more}}}"#);
     format!("{}.{}.", encode_url(br#"{"alg":"none"}"#), encode_url(claims.as_bytes()))

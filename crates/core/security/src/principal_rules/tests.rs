@@ -11,7 +11,8 @@ fn mapped_users_match_the_reference() {
         let parts: Vec<&str> = line.split('\t').collect();
         let [rules, name, expected] = parts[..] else { panic!("{line}") };
         let said = match notation.parse(rules) {
-            // Kafka detects a missing group only when the rule is applied, which never happens in these cases.
+            // Skip rules that refer to a missing capture group: Kafka detects that only when it applies the rule, which never happens in
+            // these test cases.
             Err(why) if why.0.contains("No group") => continue,
             Err(_) => "invalid".to_owned(),
             Ok(rules) => rules.user(name).map_or_else(|| "no rule".to_owned(), |user| format!("={user}")),

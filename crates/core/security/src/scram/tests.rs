@@ -4,7 +4,7 @@ use super::*;
 use crate::bearer::InvalidToken;
 use crate::{Exchange, Step};
 
-/// One user of each mechanism.
+/// A SCRAM credential store for tests, with one user per mechanism.
 struct Users(Vec<(SaslMechanism, &'static str, ScramCredential)>);
 
 impl Credentials for Users {

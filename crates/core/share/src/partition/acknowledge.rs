@@ -1,4 +1,4 @@
-//! Acknowledgements, first step: checking them and marking their records. `store.rs` has the second.
+//! Validates a share consumer's acknowledgements and updates the state of their records. `store.rs` then persists the changes.
 
 use headwater_base::{ErrorCode, Offset};
 use headwater_protocol::messages::{share_acknowledge_request, share_fetch_request};
@@ -73,7 +73,8 @@ macro_rules! convert {
 convert!(share_fetch_request, share_acknowledge_request);
 
 impl Acknowledgement {
-    /// Splits an acknowledgement into ranges of offsets with the same type. It must be valid, and end below the end offset.
+    /// Splits an acknowledgement into offset ranges with the same acknowledge type. The acknowledgement must be validated, and lie below
+    /// the share partition's end offset.
     fn runs(&self) -> impl Iterator<Item = (Span, AcknowledgeType)> {
         let mut first = self.first_offset.0;
         self.types.chunk_by(|a, b| a == b).map(move |run| {

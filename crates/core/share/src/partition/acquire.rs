@@ -15,7 +15,7 @@ pub enum AcquireMode {
     /// `max_records` is rounded up to the end of a record batch.
     #[default]
     BatchOptimized,
-    /// `max_records` is exact.
+    /// A fetch never acquires more than `max_records` records, even if that splits a record batch.
     RecordLimit,
 }
 
@@ -45,12 +45,13 @@ pub struct AcquireRequest {
 struct Selection {
     /// Offsets, with their delivery count before this delivery.
     spans: Vec<(Span, i16)>,
-    /// Whether the selected records have failed often, and so are delivered without other records.
+    /// Whether the selected records have high delivery counts, and so are delivered without other records.
     throttled: bool,
 }
 
 impl SharePartition {
-    /// Where a fetch reads the log; `None` if no record can be acquired, however long the log is.
+    /// The offset from which a share fetch should read the log; `None` if no record could be acquired, for example because the record
+    /// lock limit is reached.
     #[must_use]
     pub fn fetch_position(&self) -> Option<FetchPosition> {
         if self.free_locks() <= 0 {
@@ -64,10 +65,11 @@ impl SharePartition {
         Some(FetchPosition { offset: Offset(offset), inspect_from: inspect_from.map(Offset) })
     }
 
-    /// Acquires records among `batches`, which were read at `fetch_offset`: the first ends at or after it, and none is left out.
-    /// They are consumed only as far as needed. Other steps may have happened since [`Self::fetch_position`] gave that offset.
+    /// Acquires records for a member from `batches`, the consecutive batches read at `fetch_offset`. The iterator is consumed only as far
+    /// as needed. The share partition may have changed since [`Self::fetch_position`] returned that offset.
     ///
-    /// The result is ascending and may have holes. If it is empty and the position has moved, the driver reads again.
+    /// The acquired ranges are in ascending order and may have gaps. If there are none and the fetch position has advanced, the broker
+    /// reads the log again.
     pub fn acquire(
         &mut self,
         now: Now,
@@ -106,7 +108,8 @@ impl SharePartition {
         if from >= end || from.0 > self.inspect_from().unwrap_or(self.ranges.end()) {
             return;
         }
-        // Count only offsets that are known to have had a record as removed. An offset between stored ranges may never have had one.
+        // Add to the count of removed records only the offsets known to have held a record. An offset between stored state ranges may
+        // never have held one.
         let known = self.ranges.overlapping(from.0..end.0).filter(|(span, range)| {
             is_waiting(&range.phase) && (range.delivery_count > 0 || span.start < self.inspected_end)
         });
@@ -115,7 +118,7 @@ impl SharePartition {
         self.mark_inspected(end.0);
     }
 
-    /// How many more offsets may be read from the log.
+    /// How many more offsets the share partition may read from the log before it reaches its limit of in-flight records.
     pub(super) fn window_space(&self) -> i64 {
         if self.config.records_can_wait() {
             i64::from(self.config.max_unfinished_records.min(MAX_UNFINISHED_RECORDS))
@@ -150,7 +153,8 @@ impl SharePartition {
 
     /// Starts tracking the offsets `span` of a record batch, and returns the offset up to which they may be acquired.
     fn read_batch(&mut self, now: Now, span: Span, batch: &LogBatch) -> i64 {
-        // Kafka's window is rounded up to the end of a batch. The limit on unfinished records is exact: it bounds the stored state.
+        // As in Kafka, round the in-flight limit up to the end of the record batch. The limit on unfinished records is enforced exactly,
+        // because it bounds the stored state.
         let end = match self.window_space() {
             ..=0 => span.end.min(self.ranges.end()),
             space if self.config.records_can_wait() && !batch.aborted => {
@@ -169,13 +173,15 @@ impl SharePartition {
                 self.ranges.push(end, Phase::Available, 0);
                 self.inspect(now, from.max(span.start)..end, records);
             }
-            // Keys or delivery times are needed but were not read: the group's configuration changed after the log read.
+            // Stop acquiring here: record keys or delivery times are needed but were not read, because the group's configuration changed
+            // after the log read.
             (Some(from), None) => return from,
         }
         end
     }
 
-    /// Sets keys and delivery times in `span`, and archives its offsets that have no record.
+    /// Records the key hash and scheduled delivery time of each record in the offset range `span`, and archives the offsets in it that
+    /// have no record.
     fn inspect(&mut self, now: Now, span: Span, records: &[RecordInfo]) {
         let config = self.config;
         let mut next_offset = span.start;

@@ -35,7 +35,8 @@ pub struct PartitionConfig {
     pub order_by_key: bool,
     /// A record is not delivered before the time in its [`DELIVER_AT_HEADER`](super::DELIVER_AT_HEADER).
     pub deliver_at: bool,
-    /// Rejected and exhausted records go to a dead-letter topic before they are archived.
+    /// Whether records that were rejected or reached the delivery count limit are written to a dead-letter topic before they are
+    /// archived.
     pub dead_letters: bool,
     /// With back-off, key ordering or delivery times: the limit on waiting and in-flight records. At this limit no further record is
     /// read from the log.
@@ -59,7 +60,7 @@ impl Default for PartitionConfig {
 }
 
 impl PartitionConfig {
-    /// Whether keys or headers decide when a record is delivered.
+    /// Whether the broker must read record keys or headers, for per-key ordering or scheduled delivery.
     pub(super) fn inspects_records(&self) -> bool {
         self.order_by_key || self.deliver_at
     }
@@ -71,7 +72,8 @@ impl PartitionConfig {
         self.inspects_records() || self.backoff.is_some()
     }
 
-    /// From this delivery count on, records are delivered in ever smaller sets, to isolate one that crashes its consumers.
+    /// The delivery count from which a record is redelivered in progressively smaller batches, to isolate a record that crashes its
+    /// consumers.
     pub(super) fn throttled_delivery_count(&self) -> i16 {
         (self.delivery_count_limit - self.delivery_count_limit / 2).max(2)
     }

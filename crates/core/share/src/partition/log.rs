@@ -9,7 +9,8 @@ pub const DELIVER_AT_HEADER: &str = "headwater.deliver-at";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FetchPosition {
     pub offset: Offset,
-    /// Batches that contain this offset or a later one need [`LogBatch::records`].
+    /// The offset from which the share partition needs record keys and delivery times. The caller must fill [`LogBatch::records`] for
+    /// batches that contain this offset or a later one.
     pub inspect_from: Option<Offset>,
 }
 

@@ -1,4 +1,4 @@
-//! The share partition: which records of one topic partition a share group may get, holds, and has finished.
+//! The share partition, which tracks the records of one topic partition that are available, acquired or finished for a share group.
 //!
 //! ```text
 //! log → Scheduled → Available → Acquired → Storing → Finished
@@ -7,8 +7,8 @@
 //!                      └───── BackingOff ←────┘ release
 //! ```
 //!
-//! Acquiring stores nothing, so after a change of leader the offsets between the stored ranges are available again, and delivery counts
-//! may be lower than they were. Keys and delivery times are not stored either: the new leader reads them from the log.
+//! Record acquisitions are not persisted. After a leader change, offsets without persisted state are therefore available again, and
+//! delivery counts may decrease. Record keys and delivery times are not persisted either: the new leader reads them from the log.
 
 mod acknowledge;
 mod acquire;
@@ -53,7 +53,7 @@ pub struct PartitionStats {
     pub dead_letters_due: i64,
     /// The number of accepted or archived records above the start offset.
     pub finished_records: i64,
-    /// No further record is read from the log until one is finished.
+    /// Whether the share partition is at its limit of unfinished records. It then reads no new records until one is finished.
     pub window_full: bool,
     /// Records whose locks expired.
     pub expired_locks: u64,
@@ -108,7 +108,8 @@ impl SharePartition {
                         DeadLetterCause::Rejected
                     })
                 }
-                // The time of the release is not stored, so a back-off starts again: late, but never early.
+                // Restart the redelivery back-off after loading, because the release time is not stored. The record may be redelivered
+                // late, but never early.
                 _ => released_phase(&config, now, delivery_count),
             };
             partition.ranges.push(span.start, Phase::Available, 0);
@@ -126,7 +127,8 @@ impl SharePartition {
         (self.config.backoff.is_some() && has_failed_record).then(|| Backoffs(self.running_backoffs()))
     }
 
-    /// Replaces the back-offs that [`Self::load`] has started. Nothing else may have written the state since they were taken.
+    /// Restores saved redelivery back-offs in place of those that [`Self::load`] restarted. The share state must not have been written
+    /// elsewhere since they were saved.
     pub fn resume_backoffs(&mut self, Backoffs(running): Backoffs) {
         for (span, _) in self.running_backoffs() {
             self.ranges.set_phase(span, &Phase::Available);
@@ -218,7 +220,8 @@ impl SharePartition {
         self.outbox.expire(now);
     }
 
-    /// Ends a lock without an acknowledgement. A record with deliveries left does not wait for the write of its delivery count.
+    /// Releases an acquisition lock without an acknowledgement. A record below the delivery count limit becomes available without waiting
+    /// for the share state write.
     fn unlock(&mut self, span: Span) {
         let (config, outbox) = (&self.config, &mut self.outbox);
         let mut transition = Transition::default();

@@ -52,9 +52,10 @@ pub(super) struct OffsetRange {
     pub end: i64,
     pub phase: Phase,
     pub delivery_count: i16,
-    /// The offsets that were first acquired together with these (Kafka's `InFlightBatch`). Redeliveries are throttled within it.
+    /// The offsets that were first acquired in one batch with this range (Kafka's `InFlightBatch`). Redelivery throttling applies per
+    /// batch.
     pub in_flight_batch: Span,
-    /// The hash of the record's key, with ordering by key. The range then has one offset.
+    /// The hash of the record's key, set only if the share group delivers in order per key. The range then covers a single record.
     pub key_hash: Option<u64>,
 }
 
@@ -67,21 +68,22 @@ pub(super) struct Counts {
     pub finished: i64,
 }
 
-/// A share partition's offset ranges. They are contiguous, and the first is never finished. The indexes identify a range by its first
-/// offset.
+/// The delivery states of a share partition's offsets, as contiguous ranges that start at the first unfinished record. The secondary
+/// indexes identify a range by its first offset.
 #[derive(Debug, Default)]
 pub(super) struct Ranges {
     start: i64,
     end: i64,
     ranges: BTreeMap<i64, OffsetRange>,
     counts: Counts,
-    /// The offset ranges that are available, and not preceded by an unfinished record of the same key.
+    /// The start offsets of the ranges that can be delivered now: they are available, and no earlier record with the same key is
+    /// unfinished.
     deliverable: BTreeSet<i64>,
-    /// Ends of locks and back-offs, in monotonic time.
+    /// The monotonic expiry time of each acquisition lock and redelivery back-off, with the first offset of its range.
     deadlines: BTreeSet<(i64, i64)>,
-    /// Delivery times, by the wall clock.
+    /// The records that are scheduled for later delivery, ordered by wall-clock delivery time.
     scheduled: BTreeSet<(i64, i64)>,
-    /// Key hash and offset of the unfinished records.
+    /// The key hash and offset of each record that is not yet acknowledged or archived, used to deliver each key's records in order.
     keys: BTreeSet<(u64, i64)>,
 }
 
@@ -116,7 +118,7 @@ impl Ranges {
             .filter(|(part, _)| !part.is_empty())
     }
 
-    /// As [`Self::overlapping`], for the ranges that can be acquired.
+    /// The acquirable offset ranges that overlap `span`; see [`Self::overlapping`].
     pub(super) fn deliverable(&self, span: Span) -> impl Iterator<Item = (Span, &OffsetRange)> {
         let from = self.deliverable.range(..=span.start).next_back().copied().unwrap_or(span.start);
         self.deliverable
@@ -142,7 +144,7 @@ impl Ranges {
         self.scheduled.first().map(|&(wall_ms, first)| (wall_ms, first..self.ranges[&first].end))
     }
 
-    /// Adds the offsets from the end offset to `end`.
+    /// Appends a range from the current end offset up to `end`, with the given delivery phase and count.
     pub(super) fn push(&mut self, end: i64, phase: Phase, delivery_count: i16) {
         let first = self.end;
         if end > first {
@@ -187,8 +189,8 @@ impl Ranges {
         self.update(span, |_, range| range.phase = phase.clone());
     }
 
-    /// Makes the offsets of `span`, which were never acquired, one in-flight batch. Joining its plain ranges keeps the cost of a
-    /// fetch independent of the number of record batches in it.
+    /// Groups the never-acquired offsets of `span` into one in-flight batch. Adjacent available ranges without key ordering are merged,
+    /// so that a fetch's cost does not depend on its number of record batches.
     pub(super) fn form_in_flight_batch(&mut self, span: Span) {
         let is_plain = |range: &OffsetRange| range.phase == Phase::Available && range.key_hash.is_none();
         let (mut joined, mut previous) = (Vec::new(), None::<&mut OffsetRange>);
@@ -247,7 +249,7 @@ impl Ranges {
         }
     }
 
-    /// The next record of the key becomes deliverable if it was waiting only for this one.
+    /// Removes a record from its key's delivery queue, and makes the next record with that key deliverable if it is available.
     fn release_key(&mut self, key_hash: u64, offset: i64) {
         self.keys.remove(&(key_hash, offset));
         if let Some(next) = self.first_of_key(key_hash)

@@ -56,13 +56,14 @@ impl DeadLetterCause {
     }
 }
 
-/// Record state changes that are stored together. Retention may remove their offsets at any time.
+/// Changes to the delivery state of records that are persisted in one share state write. Retention may delete those records at any time
+/// meanwhile.
 #[derive(Debug, Default)]
 pub(super) struct Transition {
     pub ticket: Option<AckTicket>,
-    /// Offsets in [`Phase::Storing`].
+    /// The offset ranges whose new state is being written to the share coordinator ([`Phase::Storing`]).
     pub stored: Vec<Span>,
-    /// Offsets in [`Phase::DeadLetterDue`].
+    /// The offset ranges whose records must still be written to the dead-letter topic ([`Phase::DeadLetterDue`]).
     pub dead_letters: Vec<Span>,
 }
 
@@ -79,7 +80,7 @@ struct Queue {
 pub(super) struct Outbox {
     dead_letters: Queue,
     state: Queue,
-    /// Changes that have taken effect without waiting for their write.
+    /// Delivery state changes that already apply in memory and are persisted by the next share state write.
     noted: MergedBatches,
     noted_in_flight: MergedBatches,
     responses: VecDeque<Action>,
@@ -250,8 +251,8 @@ impl SharePartition {
         }))
     }
 
-    /// The result of [`Action::WriteState`]; an error goes to the acknowledgements as it is. After a failure their records are
-    /// acquired again until their locks expire, and the other changes are written again.
+    /// Handles the result of [`Action::WriteState`]. On failure, the affected acknowledgements get the error unchanged and their records
+    /// return to the acquired state until their locks expire; the other state changes are written again.
     pub fn write_completed(&mut self, now: Now, result: Result<(), ErrorCode>) {
         let transitions = self.outbox.state.in_flight.take().expect("a write is in flight");
         let noted = take(&mut self.outbox.noted_in_flight);
@@ -290,8 +291,9 @@ fn state_batch(span: Span, delivery_state: i8, delivery_count: i16) -> StateBatc
     }
 }
 
-/// If records can wait, any number of records may finish above the start offset. All are stored with the same state and count, so that
-/// the coordinator joins them, and the stored state grows only with the unfinished records.
+/// The state batch to store for acknowledged or archived records. With back-off, key ordering or scheduled delivery, any number of them
+/// can be above the start offset. They then all get the same state and delivery count, so that the share coordinator merges them and the
+/// stored state grows only with unfinished records.
 fn finished_batch(config: &PartitionConfig, span: Span, state: i8, delivery_count: i16) -> StateBatch {
     if config.records_can_wait() {
         state_batch(span, delivery_state::ARCHIVED, i16::MAX)

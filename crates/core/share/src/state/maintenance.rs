@@ -3,7 +3,7 @@
 use super::record::{Change, Snapshot, StateRecord};
 use super::{Context, Decision, Effect, Entry, Event, Shard};
 
-/// Timers with the same deadline run in this order.
+/// The share coordinator's maintenance timers. Those with the same deadline run in declaration order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Timer {
     DeletedTopics,
@@ -32,7 +32,8 @@ impl Shard {
                 decision.records = self.cold_snapshots(context);
                 Some(context.config.cold_snapshot_interval_ms)
             }
-            // Pruning starts when all records so far are committed, so no snapshot that it relies on can be lost.
+            // Delete the log before the oldest snapshot still needed. The deletion starts only after all earlier records are committed,
+            // so none of the needed snapshots can be lost.
             Timer::Prune => {
                 let needed =
                     self.entries.values().map(|entry| entry.snapshot_offset).min().or(self.last_offset);
@@ -54,7 +55,8 @@ impl Shard {
         deleted.map(|key| StateRecord { key: key.clone(), change: Change::Tombstone }).collect()
     }
 
-    /// Rewrites old snapshots, unless all have been rewritten and nothing has changed since: an idle log does not grow.
+    /// Builds new snapshot records for share partitions whose snapshot is older than the cold snapshot interval. Returns none if all were
+    /// already rewritten and are unchanged, so that an idle log does not grow.
     fn cold_snapshots(&self, context: &Context<'_>) -> Vec<StateRecord> {
         let is_settled = |entry: &Entry| entry.updates == 0 && entry.state.write_ms != entry.state.create_ms;
         if self.entries.values().all(is_settled) {

@@ -97,7 +97,7 @@ impl Shard {
 impl Machine for Shard {
     type Config = CoordinatorConfig;
     type Record = StateRecord;
-    /// The next deadline of a timer.
+    /// A state change that is not written to the log: sets a timer's deadline, or cancels the timer with `None`.
     type Soft = (Timer, Option<i64>);
     type Event = Event;
     type Effect = Effect;

@@ -1,4 +1,5 @@
-//! The operations of the APIs 83 to 87, each for one share partition.
+//! The share coordinator's operations to initialize, read, write, delete and summarize the state of one share partition (API keys 83 to
+//! 87).
 //!
 //! Two epochs fence writers. The leader epoch is that of the topic partition; a read with a newer one stores it. The state epoch is the
 //! group's epoch when the share partition was initialized or its offset was reset. A request with −1 skips that check.
@@ -32,14 +33,14 @@ pub struct InitializeState {
     pub start_offset: Offset,
 }
 
-/// ReadShareGroupState.
+/// The part of a ReadShareGroupState request for one share partition.
 #[derive(Clone, Debug)]
 pub struct ReadState {
     pub key: SharePartitionKey,
     pub leader_epoch: LeaderEpoch,
 }
 
-/// WriteShareGroupState.
+/// The part of a WriteShareGroupState request for one share partition.
 #[derive(Clone, Debug)]
 pub struct WriteState {
     pub key: SharePartitionKey,
@@ -48,13 +49,13 @@ pub struct WriteState {
     pub write: StateWrite,
 }
 
-/// DeleteShareGroupState.
+/// The part of a DeleteShareGroupState request for one share partition.
 #[derive(Clone, Debug)]
 pub struct DeleteState {
     pub key: SharePartitionKey,
 }
 
-/// ReadShareGroupStateSummary.
+/// The part of a ReadShareGroupStateSummary request for one share partition.
 #[derive(Clone, Debug)]
 pub struct ReadStateSummary {
     pub key: SharePartitionKey,
@@ -74,7 +75,8 @@ pub struct StateSummary {
     pub state_epoch: i32,
     pub leader_epoch: LeaderEpoch,
     pub start_offset: Offset,
-    /// The lag is the log's end offset − `start_offset` − this count; −1 if it is unknown.
+    /// The number of acknowledged or archived offsets at or above `start_offset`; −1 if unknown. The lag is the log end offset −
+    /// `start_offset` − this count.
     pub delivery_complete_count: i32,
 }
 
@@ -150,7 +152,8 @@ impl Shard {
         entry.check_state_epoch(request.state_epoch)?;
         check_exists(context, &request.key)?;
         let StateWrite { mut start_offset, mut delivery_complete_count, ref batches } = request.write;
-        // A delayed write must not move the start offset back: the ranges below it are gone, and would become available again.
+        // Keep the stored start offset if a delayed write has a lower one: the state below it is deleted, so those records would be
+        // redelivered.
         if start_offset != Offset::NONE && start_offset < entry.state.start_offset {
             start_offset = entry.state.start_offset;
             delivery_complete_count = entry.state.delivery_complete_count;

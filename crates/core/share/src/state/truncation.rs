@@ -1,25 +1,26 @@
 //! Stored state that covers offsets which the log has lost, as after an unclean election.
 //!
-//! The leader reuses those offsets for new records, which the state would mark as finished. State that was written in a leader
-//! epoch is valid up to the end offset of that epoch in the current log (KIP-320).
+//! After a log truncation the leader reuses the lost offsets for new records, which the stored share state would mark as finished. State
+//! written in a leader epoch is therefore valid only up to that epoch's end offset in the current log (KIP-320).
 
 use headwater_base::{LeaderEpoch, Offset};
 
 use super::StoredState;
 use crate::stored::{StateBatch, StateWrite, delivery_state};
 
-/// The group epoch after the first member has joined. An offset reset after any consumption has a higher one.
+/// The state epoch of a share partition that was initialized when the group's first member joined. An offset reset after any consumption
+/// has a higher epoch.
 const FIRST_STATE_EPOCH: i32 = 2;
 
 impl StoredState {
-    /// The offset after the last one that the state covers.
+    /// The offset after the last stored state batch, and at least the share partition's start offset.
     #[must_use]
     pub fn end_offset(&self) -> Offset {
         let ends = self.batches.iter().map(|batch| Offset(batch.last_offset.0.saturating_add(1)));
         ends.fold(self.start_offset, Offset::max)
     }
 
-    /// The latest leader epoch in which the state can have been written; `None` if that can be the `current` one.
+    /// The latest leader epoch in which this share partition state may have been written; `None` if it may be from the `current` epoch.
     ///
     /// A `stored` epoch of 0 is ambiguous. An offset reset stores it in any epoch, and Apache Kafka's coordinator can keep it for
     /// the writes that follow. Taking it literally would deliver all records since epoch 0 again.
@@ -40,7 +41,8 @@ impl StoredState {
         }
     }
 
-    /// The part of the state below `end`; `None` if that is all of it.
+    /// The share partition's state without the offsets from `end` on, as a write to the share coordinator; `None` if there is nothing to
+    /// remove.
     #[must_use]
     pub fn truncated_to(&self, end: Offset) -> Option<StateWrite> {
         if self.end_offset() <= end {

@@ -58,7 +58,7 @@ impl Coordinator {
         step(&mut self.shard, &Context { now_ms, wall_ms: now_ms + 1_000_000, random: 0, config, image })
     }
 
-    /// Another broker takes over from the bytes that are left in the log.
+    /// Simulates a coordinator failover by rebuilding the state from the records that remain in the log.
     pub fn reload(&mut self) {
         self.shard = Shard::default();
         for (offset, (key, value)) in self.log.iter().enumerate().skip(self.log_start) {
@@ -105,7 +105,7 @@ impl Coordinator {
         self.run(ReadState { key: key(group), leader_epoch: LeaderEpoch(leader_epoch) }).map_err(|it| it.code)
     }
 
-    /// `epochs` are the state epoch and the leader epoch.
+    /// Writes a share partition's state. `epochs` holds the state epoch and the leader epoch.
     pub fn write(&mut self, group: &str, epochs: (i32, i32), write: StateWrite) -> Result<(), ErrorCode> {
         let (state_epoch, leader_epoch) = (epochs.0, LeaderEpoch(epochs.1));
         self.run(WriteState { key: key(group), state_epoch, leader_epoch, write }).map_err(|it| it.code)

@@ -265,9 +265,9 @@ impl Model {
         }
     }
 
-    /// Without further faults every record is finished.
+    /// Runs without further faults until every record is acknowledged or archived.
     fn drain(&mut self) {
-        // A late write may have left a stale count of finished records; one more acknowledgement corrects it.
+        // Append one more record, whose acknowledgement corrects any stale count of finished records that a delayed write left.
         self.world.append(&[(None, None)], false);
         self.records
             .extend(self.world.log.last().unwrap().records.iter().flatten().map(|it| (it.offset.0, *it)));

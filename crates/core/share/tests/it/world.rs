@@ -1,4 +1,4 @@
-//! A share partition in front of a log and a coordinator, driven as the broker drives it.
+//! A test harness that drives a share partition as the broker does, with a simulated log and share coordinator.
 
 use headwater_base::{ErrorCode, Offset};
 use headwater_protocol::messages::share_fetch_response::AcquiredRecords;
@@ -40,7 +40,7 @@ impl World {
         self.log.push(LogBatch { base_offset, last_offset, aborted, records: Some(infos.collect()) });
     }
 
-    /// Reads up to `max_batches` at `position`, and acquires.
+    /// Reads up to `max_batches` record batches at `position`, and acquires their records for a member.
     pub fn acquire_at(
         &mut self,
         position: FetchPosition,

@@ -1,4 +1,4 @@
-//! The built-in functions, one row each. The analyzer, `DESCRIBE FUNCTION` and the reference all read these rows.
+//! The table of built-in SQL functions, from which the analyzer, `DESCRIBE FUNCTION` and the reference documentation all read.
 
 pub(crate) mod aggregate;
 mod lambda;
@@ -14,10 +14,10 @@ use crate::value::{Outcome, Value};
 
 pub use aggregate::Aggregator;
 
-/// A function that has been prepared for one place in a query.
+/// A SQL function that has been prepared for one call site in a query.
 pub type Bound = Box<dyn Fn(&[Value]) -> Outcome + Send + Sync>;
 
-/// Prepares a function, or says why the call is invalid.
+/// Checks a SQL function call at planning time, and returns its implementation or result type, or the reason why the call is invalid.
 pub type Binder<T> = fn(&Call<'_>) -> Result<T, String>;
 
 /// A built-in function.
@@ -39,7 +39,7 @@ pub struct Function {
     pub body: Body,
     /// Whether the body is called when an argument is NULL. Otherwise the result is NULL.
     pub takes_nulls: bool,
-    /// Corrects the result type of the chosen signature, or refuses the call.
+    /// An optional hook that computes a call's result type instead of using the matched signature's, or rejects the call.
     pub result_type: Option<Binder<Type>>,
 }
 
@@ -48,7 +48,8 @@ pub struct Function {
 pub enum Body {
     /// A function that depends on its arguments alone. With constant arguments it is evaluated once.
     Plain(fn(&[Value]) -> Outcome),
-    /// A function that needs the types, the clock or random numbers, or compiles a constant argument such as a pattern.
+    /// A SQL function that is prepared once per call site, because it needs the argument types, the clock or random numbers, or compiles
+    /// a constant argument such as a pattern.
     Prepared(Binder<Bound>),
     /// A function that takes a lambda; the expression evaluator implements it.
     Lambda,

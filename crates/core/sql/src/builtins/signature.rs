@@ -8,7 +8,7 @@ pub(crate) struct Argument {
     pub ty: Type,
     /// Whether the argument is a time unit such as `SECONDS`.
     pub is_unit: bool,
-    /// A string literal, which can also be a date or a time.
+    /// Whether the argument is a string literal, which is also accepted for a date or time parameter.
     pub is_text: bool,
 }
 
@@ -59,7 +59,8 @@ impl Signature {
         }
     }
 
-    /// The parameter for each of `count` arguments.
+    /// The parameter type pattern for each of `count` arguments, repeating the variadic parameter as needed. `None` if the signature
+    /// cannot take that many.
     fn patterns(&self, count: usize) -> Option<Vec<&Pattern>> {
         let Some(variadic) = self.variadic else {
             return (count == self.parameters.len()).then(|| self.parameters.iter().collect());
@@ -177,7 +178,7 @@ impl Pattern {
     }
 }
 
-/// Whether an overload has a UNIT at this position.
+/// Whether any overload of the SQL function takes a time unit keyword (`UNIT` in its signature) as the argument at `index`.
 pub(crate) fn takes_unit(function: &Function, index: usize) -> bool {
     let mut with_unit = function.signatures.iter().filter(|text| text.contains("UNIT"));
     with_unit.any(|text| matches!(Signature::parse(text).parameters.get(index), Some(Pattern::Unit)))

@@ -1,4 +1,4 @@
-//! Functions that shape the rows of a result.
+//! SQL functions that change the structure of a result, such as AS_VALUE and the table functions.
 
 use super::{Body, Function};
 use crate::error::ValueError;

@@ -17,7 +17,7 @@ pub(crate) use super::coerce::assign;
 pub(crate) struct Analyzer<'a> {
     pub scope: &'a Scope,
     pub host: &'a Arc<dyn Host>,
-    /// Whether SUM has a type that does not overflow. In ksqlDB it has that of its argument.
+    /// Whether SUM returns a wider type that does not overflow. In ksqlDB, SUM returns the type of its argument.
     pub widens_sums: bool,
     /// The SELECT aliases, which resolve names in HAVING and ORDER BY that are not source columns.
     pub aliases: Vec<(String, Expr)>,
@@ -119,8 +119,8 @@ fn interval_arguments(operator: Arithmetic, args: &[ast::Expr]) -> Option<Vec<as
     Some(vec![time.clone(), number(months), number(milliseconds)])
 }
 
-/// As [`operator`], for inferred columns: a struct field may be spelled as in the records, and a string is compared as a time with a
-/// time literal.
+/// Type-checks an operator like [`operator`], with two extra rules for inferred columns: a struct field may be spelled as in the records,
+/// and a string is compared as a time with a time literal.
 fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
     let is_time = |arg: &Expr| matches!(&arg.op, Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some());
     match kind {
@@ -290,7 +290,7 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>, String
     for arg in &args {
         common = match (&common, &arg.ty) {
             (Type::Date, Type::Timestamp) | (Type::Timestamp, Type::Date) => Type::Timestamp,
-            // A text may have a time of day, which a conversion to DATE would drop.
+            // Compare a STRING with a DATE as timestamps if the string may have a time of day, which a cast to DATE would drop.
             (Type::String, Type::Date) | (Type::Date, Type::String) if args.iter().any(may_have_time) => {
                 Type::Timestamp
             }

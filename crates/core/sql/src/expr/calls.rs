@@ -20,7 +20,7 @@ const SYNONYMS: [(&str, &str); 7] = [
     ("UPPER", "UCASE"),
 ];
 
-/// The calendar functions also take a date, a text, or milliseconds such as ROWTIME.
+/// Converts an argument of a calendar function to TIMESTAMP from a DATE, a STRING, or epoch milliseconds such as ROWTIME.
 fn as_timestamp(expr: Expr) -> Expr {
     match expr.ty {
         Type::Date | Type::String => expr.cast(&Type::Timestamp),

@@ -7,7 +7,7 @@ use crate::ast::Literal;
 use crate::cast;
 use crate::types::Type;
 
-/// The type to which a value of `target` and `expr` both convert.
+/// The common type to which both `target` and the expression `expr` can be coerced, if there is one.
 fn merge(target: &Type, expr: &Expr) -> Option<Type> {
     let all = |first: &Type, args: &mut dyn Iterator<Item = &Expr>| {
         let mut ty = first.clone();
@@ -54,7 +54,7 @@ fn merge(target: &Type, expr: &Expr) -> Option<Type> {
     }
 }
 
-/// Converts expressions to one type, which the first that is not NULL determines up to widening.
+/// Converts expressions to a common type: that of the first non-NULL expression, widened as the others require.
 pub(super) fn unify(exprs: Vec<Expr>) -> Result<(Vec<Expr>, Type), String> {
     let mut ty = Type::Null;
     for expr in &exprs {
@@ -80,7 +80,7 @@ fn is_assignable(expr: &Expr, target: &Type) -> bool {
                 fields.iter().any(|field| field.name == given.name && is_assignable(arg, &field.ty))
             })
         }
-        // Whether the number fits the DECIMAL is checked during the conversion.
+        // Accept any numeric type for a DECIMAL column; the conversion itself checks that the value fits.
         (_, from, Type::Decimal { .. }) if from.is_numeric() => true,
         (Op::Literal(_), from, Type::String) => matches!(from, Type::String | Type::Null),
         _ => merge(target, expr).as_ref() == Some(target),

@@ -61,7 +61,7 @@ enum Kind {
     Call {
         body: Bound,
         takes_nulls: bool,
-        /// In standard SQL, `||` with a NULL is NULL.
+        /// Whether this is the `||` operator, which in standard SQL returns NULL if an operand is NULL.
         is_concatenation: bool,
     },
     Filter,
@@ -77,7 +77,7 @@ struct Frame {
     /// The total size of the values that functions have produced.
     bytes: usize,
     failure: Option<ValueError>,
-    /// Whether an operator has had an operand for which standard SQL gives NULL.
+    /// Whether the evaluation has applied an operator to an operand for which standard SQL would return NULL.
     has_met_null: bool,
     /// Whether an operator or a cast has had a result outside the range of its integer type.
     has_overflowed: bool,
@@ -146,7 +146,7 @@ impl Program {
         value
     }
 
-    /// As [`Program::is_true`], but `None` where that would log a failure or warn.
+    /// Evaluates a condition like [`Program::is_true`], but returns `None` instead of logging a failure or a warning.
     pub fn is_true_without_effects(&self, row: &[Value]) -> Option<bool> {
         let holds = |frame: &mut Frame| self.root.eval(row, frame).as_bool() == Some(true);
         let mut frame = Frame::default();
@@ -294,7 +294,7 @@ impl Frame {
         })
     }
 
-    /// Whether the expression is above a limit, after which nothing more is computed.
+    /// Whether evaluating this row has exceeded the limit on lambda calls or bytes. If so, records the error, and evaluation stops.
     fn is_exhausted(&mut self) -> bool {
         let is_exhausted = self.lambda_calls > MAX_LAMBDA_CALLS || self.bytes > MAX_EXPRESSION_BYTES;
         if is_exhausted {
@@ -309,7 +309,7 @@ impl Frame {
         if self.is_exhausted() { Value::Null } else { value }
     }
 
-    /// As [`Frame::apply`], for a value that becomes part of the result.
+    /// Evaluates a lambda body with [`Frame::apply`], and counts the result against the expression size limit.
     fn produce(&mut self, body: &Node, row: &[Value], parameters: &[&Value]) -> Value {
         let value = self.apply(body, row, parameters);
         self.charge(value)
@@ -416,7 +416,7 @@ impl Node {
             }
             Kind::In => junction(true, rest.iter().map(|item| holds(Comparison::Equal, item))),
             Kind::InSet(set) if !first.is_null() && set.binary_search(&first).is_ok() => Some(true),
-            // If the sorted IN list contains NULL, that is its first element.
+            // Without a match, IN is unknown if the operand or a list element is NULL. NULL sorts first in the list.
             Kind::InSet(set) if first.is_null() || set.first().is_some_and(Value::is_null) => frame.unknown(),
             Kind::InSet(_) => Some(false),
             Kind::Like(escape) => {

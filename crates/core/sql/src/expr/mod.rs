@@ -1,4 +1,4 @@
-//! Typed expressions: what plans store. `analyze` makes them from the parser's, and `eval` runs them.
+//! Typed expressions, as stored in query plans. `analyze` builds them from parsed expressions, and `eval` evaluates them.
 
 pub(crate) mod analyze;
 mod calls;
@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::types::Type;
 
-/// An expression whose names are positions and whose conversions are explicit.
+/// A typed expression, with names resolved to column positions and all type conversions made explicit.
 ///
 /// An expression is serialized as a flat list in postfix order, because JSON parsers limit nesting.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -105,7 +105,7 @@ impl Expr {
         Ok(Expr::new(self.op.clone(), self.ty.clone(), args))
     }
 
-    /// The same expression over a row in which the columns have other positions, if they all have one.
+    /// A copy of the expression with its column indexes remapped by `position`; `None` if a column has no new index.
     pub fn moved(&self, position: impl Fn(usize) -> Option<usize>) -> Option<Expr> {
         let mut replace = |expr: &Expr| match &expr.op {
             Op::Column(index, name) => {
@@ -149,7 +149,7 @@ impl TryFrom<Vec<(Op, Type, usize)>> for Expr {
     }
 }
 
-/// Expressions with a separator between them.
+/// Formats expressions as SQL text, joined by `separator`.
 pub(crate) fn joined<'a>(exprs: impl IntoIterator<Item = &'a Expr>, separator: &str) -> String {
     exprs.into_iter().map(Expr::to_string).collect::<Vec<_>>().join(separator)
 }

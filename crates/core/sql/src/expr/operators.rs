@@ -103,7 +103,7 @@ pub(super) fn negate(value: &Value) -> Value {
     }
 }
 
-/// A comparison with NULL is false, except for IS DISTINCT FROM.
+/// Applies a comparison operator. A comparison with NULL is false, except for IS DISTINCT FROM.
 pub(super) fn compare(operator: Comparison, left: &Value, right: &Value) -> bool {
     let order = match (left, right) {
         _ if operator == Comparison::Distinct => return left != right,

@@ -8,7 +8,7 @@ pub(crate) const ROWTIME: &str = "ROWTIME";
 pub(crate) const WINDOWSTART: &str = "WINDOWSTART";
 pub(crate) const WINDOWEND: &str = "WINDOWEND";
 
-/// The columns that follow the declared ones in the row of a source. Only windowed sources have the last two.
+/// The pseudocolumns that follow a source's declared columns in each row. Only windowed sources have WINDOWSTART and WINDOWEND.
 pub(crate) const PSEUDO_COLUMNS: [(&str, Type); 5] = [
     (ROWTIME, Type::BigInt),
     ("ROWPARTITION", Type::Integer),
@@ -30,7 +30,7 @@ pub(crate) enum Origin {
     Record,
     /// A bound of a source's window.
     Window,
-    /// The key of a join in which neither side's column is the key.
+    /// A synthetic key column, for a join whose result key is not a column of either side.
     JoinKey,
     /// A bound of the query's own window, which exists only after the aggregation.
     QueryWindow,
@@ -52,7 +52,8 @@ pub(crate) struct Scope {
     pub sources: Vec<String>,
     /// The columns of JOIN … USING, to which an unqualified name resolves. A later one hides an earlier one.
     pub merged: Vec<Entry>,
-    /// Inferred names are in upper case whatever their spelling in the records, and inferred times are text.
+    /// Whether the scope has columns inferred from records. Their names are in upper case regardless of the records' spelling, and their
+    /// times are strings.
     pub has_inferred_columns: bool,
 }
 
@@ -89,7 +90,8 @@ impl Scope {
                 } else {
                     hint
                 };
-                // A lower-case name must have been a quoted identifier, which users easily confuse with a string literal.
+                // Suggest single quotes if the unknown column name has lower-case letters: it was a quoted identifier, which users easily
+                // confuse with a string literal.
                 let quotes = if name == name.to_uppercase() { "" } else { " A text needs single quotes." };
                 Err(Error::new(format!("There is no column {name}.{hint}{quotes}")))
             }

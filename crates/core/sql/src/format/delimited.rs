@@ -1,6 +1,6 @@
 //! The format DELIMITED: one line of CSV. An empty field is NULL, bytes are base64, and dates and times are numbers.
 //!
-//! Fields are quoted where ksqlDB quotes them, since the bytes of a key choose its partition.
+//! Fields are quoted exactly as ksqlDB quotes them, because a key's serialized bytes determine its partition.
 
 use std::borrow::Cow;
 

@@ -157,7 +157,7 @@ impl<'a> Input<'a> {
     }
 }
 
-/// As in Java, bytes that are not UTF-8 become U+FFFD.
+/// Decodes bytes as a STRING value. As in Java, invalid UTF-8 becomes U+FFFD.
 pub(crate) fn text(bytes: &[u8]) -> Value {
     std::str::from_utf8(bytes).map_or_else(|_| (*String::from_utf8_lossy(bytes)).into(), Value::from)
 }

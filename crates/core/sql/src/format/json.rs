@@ -21,7 +21,7 @@ use crate::value::{JavaDouble, Outcome, Row, Value};
 /// How dates and times are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JsonStyle {
-    /// Dates and times are numbers, as in topics.
+    /// The JSON style of Kafka records, in which dates and times are written as numbers.
     Record,
     /// Dates and times are strings, as in query results.
     Result,
@@ -49,13 +49,14 @@ pub(crate) fn read<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Res
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
     Declared,
-    /// The types are inferred: a fraction in an integer is an error, and fields that are not used are not examined.
+    /// Column types were inferred from sample records: a fractional number in an integer column is an error, and unused fields are not
+    /// checked.
     Sampled,
-    /// As `Sampled`, and any value or member that would have changed the inferred types is also an error.
+    /// Column types were inferred from sample records, and any JSON value or field that would have changed those types is an error.
     Strict,
 }
 
-/// Whether inference from this scalar would keep the type.
+/// Whether the JSON scalar `raw` is consistent with the inferred type `ty`, so that type inference would not change it.
 fn is_inferred_as(raw: &str, ty: &Type) -> bool {
     match (raw.as_bytes()[0], ty) {
         (b'n', _) | (b'"', Type::String) => true,
@@ -151,7 +152,7 @@ impl<'de> Visitor<'de> for Seed<'_> {
         };
         match self.ty {
             Type::Array(item) => all(item).map(Value::from),
-            // Kafka Connect writes a map whose keys may be null as a list of entries.
+            // Accept a JSON array of key-value entries as a map, because Kafka Connect writes maps with nullable keys that way.
             Type::Map(key, value) => {
                 let entry = Type::Struct(vec![
                     Field::new("key", (**key).clone()),
@@ -196,14 +197,15 @@ pub(crate) struct Fields<'a> {
 }
 
 impl Fields<'_> {
-    /// A declared field that is not wanted is still read if its value could make the record invalid.
+    /// Whether a field can be skipped because the query does not use it. A field with a declared type is still read if its value could
+    /// make the record invalid.
     pub fn skips(&self, index: usize) -> bool {
         self.wanted.get(index) == Some(&false)
             && (self.fit != Fit::Declared || self.fields[index].ty == Type::String)
     }
 
-    /// Whether an unknown JSON member is an error: with strictly checked inferred types, if the query reads all fields and so may be
-    /// `SELECT *`.
+    /// Whether an unknown JSON member is an error. It is if inferred types are checked strictly and the query reads every field, as
+    /// `SELECT *` does.
     pub fn refuses_unknown(&self) -> bool {
         self.fit == Fit::Strict && self.wanted.iter().take(self.fields.len()).all(|it| *it)
     }
@@ -256,7 +258,7 @@ impl<'de> Visitor<'de> for Fields<'_> {
     }
 }
 
-/// Finds the field for the name of a member, and whether it has the same case.
+/// Resolves a JSON member name to a field, and reports whether the name matched with the same case.
 struct Member<'a> {
     fields: &'a [Field],
     hint: usize,

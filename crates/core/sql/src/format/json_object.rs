@@ -1,7 +1,7 @@
 //! A fast reader for the usual JSON record: an object of which only scalar members are needed.
 //!
-//! It scans plain strings and numbers itself, and lets `serde_json` skip all other values. For a record that is invalid or unusual it
-//! returns `None`, and [`Fields`] then gives the row or the error.
+//! The fast reader scans plain strings and numbers itself, and lets `serde_json` skip other values. It returns `None` for an invalid or
+//! unusual record, which is then parsed with [`Fields`].
 
 use serde::de::IgnoredAny;
 
@@ -10,7 +10,7 @@ use super::json::{Fields, Fit, Seed, scalar};
 use crate::types::Type;
 use crate::value::{Row, Value};
 
-/// Any integer of this many digits is a BIGINT.
+/// The maximum number of digits for which every integer fits into a BIGINT.
 const MAX_DIGITS: usize = 18;
 /// The bit in which the two cases of an ASCII letter differ.
 const CASE_BIT: u8 = 0x20;
@@ -79,7 +79,7 @@ impl ObjectReader {
         self.read_into(object, text, &mut row).map(|()| row)
     }
 
-    /// `row` has a NULL for each field. After `None`, it may have some of the values.
+    /// Reads a JSON object into `row`, which must have a NULL for each field. If this returns `None`, the row may be partly filled.
     pub fn read_into(&self, object: &Fields<'_>, text: &str, row: &mut [Value]) -> Option<()> {
         let mut scanner = Scanner { text, position: 0 };
         let mut expected = 0;
@@ -144,7 +144,8 @@ struct Scanner<'a> {
     position: usize,
 }
 
-// Release builds optimize this crate for size, and would call these functions several times for each member.
+// Force inlining of the scanner's methods: release builds optimize this crate for size, and would otherwise call them several times for
+// each JSON member.
 impl<'a> Scanner<'a> {
     #[inline(always)]
     fn rest(&self) -> &'a [u8] {

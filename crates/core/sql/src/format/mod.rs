@@ -66,7 +66,7 @@ impl Format {
         matches!(self, Format::Protobuf | Format::ProtobufNoSr)
     }
 
-    /// Whether a single column can be written both inside a record and alone.
+    /// Whether the format can serialize a single column either wrapped in a record or as a bare value.
     pub(crate) fn has_optional_wrapping(self) -> bool {
         matches!(self, Format::Json | Format::JsonSr | Format::Avro)
     }
@@ -84,7 +84,8 @@ pub struct FormatSpec {
     /// The full name of the Avro record or of the Protobuf message.
     pub schema_name: Option<String>,
     pub protobuf_nulls: ProtobufNulls,
-    /// Whether the types are a guess from some records. A fraction in a BIGINT column is then an error, and not cut off.
+    /// Whether the column types were inferred from sample records. If so, a fractional number in a BIGINT column is an error instead of
+    /// being truncated.
     pub sampled: bool,
 }
 
@@ -134,7 +135,7 @@ impl FormatSpec {
         }
     }
 
-    /// The type of a whole key or value.
+    /// The SQL type of a record key or value with these columns: a struct, or the type of a single unwrapped column.
     pub(crate) fn record_type(&self, columns: &[Field]) -> Type {
         match columns {
             [only] if self.unwrapped => only.ty.clone(),

@@ -38,7 +38,7 @@ impl WriterSchema {
         }
     }
 
-    /// For Protobuf, the message of a name, by default the first, and its position in the layout.
+    /// The codec and layout index of the named Protobuf message, or of the first one if no name is given. `None` for other schema types.
     pub(crate) fn message(&self, name: Option<&str>) -> Result<Option<(RecordCodec, usize)>, String> {
         let Model::Protobuf(layout, first) = &self.0 else { return Ok(None) };
         let codec = name
@@ -63,7 +63,7 @@ impl WriterSchema {
     }
 }
 
-/// Bounds the walk from a schema to a type: a named type is expanded wherever it is used.
+/// Limits the work of converting a schema to a SQL type, because a named type is expanded at every use.
 #[derive(Default)]
 pub(super) struct Expansion {
     open: Vec<usize>,
@@ -102,7 +102,7 @@ pub(super) fn check_field_name(name: &str, language: &str) -> Result<(), String>
     ))
 }
 
-/// The schema for columns in a format that has one.
+/// Derives a schema from columns, for a format that uses schemas.
 pub(crate) fn derive_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<Schema>, String> {
     let (ty, name) = (spec.record_type(columns), spec.schema_name.as_deref());
     let (kind, text) = match spec.format {

@@ -13,7 +13,8 @@ const MAX_SAMPLED_FIELDS: usize = 500;
 /// Selects a small subset of a topic's record values that gives the same inferred columns as the whole topic.
 pub struct TypeSurvey {
     inferred: Type,
-    /// A copy of `inferred` that the parser widens. It is reset if the rest of the value is not JSON.
+    /// A working copy of the inferred type, which is widened while a sample value is parsed. It is reset to `inferred` if the value turns
+    /// out to be invalid JSON.
     candidate: Type,
 }
 
@@ -24,7 +25,7 @@ impl Default for TypeSurvey {
 }
 
 impl TypeSurvey {
-    /// Whether a value is a JSON object that needs wider types than those before it.
+    /// Adds a record value to the type inference. Returns true if it is a JSON object that widened the types inferred so far.
     pub fn widens(&mut self, value: &[u8]) -> bool {
         self.add(value.strip_prefix("\u{feff}".as_bytes()).unwrap_or(value)) == Some(true)
     }
@@ -118,7 +119,8 @@ impl<'de> Visitor<'de> for Widener<'_> {
     }
 
     fn visit_f64<E>(mut self, number: f64) -> Result<(), E> {
-        // The parser has only a double for an integer above BIGINT, such as an unsigned 64-bit id.
+        // Infer DECIMAL for an integer beyond the BIGINT range, such as an unsigned 64-bit id, which the JSON parser supplies only as a
+        // double.
         let is_long_integer = (i64::MAX as f64..1e38).contains(&number.abs());
         self.set(match self.ty {
             Type::Null | Type::BigInt | Type::Decimal { .. } if is_long_integer => Type::decimal(38, 0),

@@ -1,4 +1,4 @@
-//! From the expressions of `sqlparser` to ours.
+//! Converts `sqlparser` expressions to this crate's syntax tree.
 
 use sqlparser::ast::{self as sql, BinaryOperator, Ident, UnaryOperator};
 
@@ -195,7 +195,8 @@ fn operator(operator: &BinaryOperator) -> Result<ExprKind> {
     })
 }
 
-/// A number with an exponent is a DOUBLE, one with a point a DECIMAL, and any other the smaller of INT and BIGINT that has it.
+/// Converts a literal. A number with an exponent is a DOUBLE, one with a decimal point is a DECIMAL, and any other is an INT or, if it is
+/// too large, a BIGINT.
 fn literal(value: &sql::Value) -> Result<Literal, String> {
     match value {
         sql::Value::Boolean(value) => Ok(Literal::Boolean(*value)),

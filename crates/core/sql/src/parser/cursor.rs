@@ -32,7 +32,7 @@ pub(super) fn position(span: Span) -> Position {
     Position { line: span.start.line as u32, column: span.start.column as u32, length: length as u32 }
 }
 
-/// Passes an error through `sqlparser`.
+/// Converts an error to `sqlparser`'s error type, with the position appended to the message.
 pub(super) fn to_parser_error(error: Error) -> ParserError {
     let Position { line, column, .. } = error.position.unwrap_or_default();
     ParserError::ParserError(format!("{}{AT_LINE}{line}, Column: {column}", error.message))
@@ -104,7 +104,8 @@ impl Cursor<'_, '_> {
         self.expected_among(what, KEYWORDS)
     }
 
-    /// Suggests one of `words` for the next token, or for the one before: a misspelled keyword often passes for an alias.
+    /// Builds a syntax error that suggests one of `words` for the next token or the previous one, because a misspelled keyword is often
+    /// parsed as an alias.
     pub fn expected_among(&self, what: &str, words: &[&str]) -> Error {
         let hint = |token: &Token| match token {
             Token::Word(word) if word.quote_style.is_none() && word.value.len() > 2 => {
@@ -153,7 +154,8 @@ impl Cursor<'_, '_> {
         let text = match self.peek(0) {
             Token::Word(word) if word.quote_style.is_none() => word.value.to_uppercase(),
             Token::Word(word) if !word.value.is_empty() => word.value.clone(),
-            // A name may begin with digits, which the tokenizer takes for a number.
+            // Join a number and a directly adjacent word into one identifier, because the tokenizer splits a name that begins with
+            // digits.
             Token::Number(..)
                 if self.word(1).is_some()
                     && self.parser.peek_nth_token_ref(1).span.start == self.span().end =>
@@ -176,7 +178,7 @@ impl Cursor<'_, '_> {
         Ok(text)
     }
 
-    /// A quoted text, or the tokens up to the next space as they were written, such as the name of a topic.
+    /// Parses a name, such as a topic name, exactly as written: either quoted text, or the adjacent tokens up to the next space.
     pub fn spelling(&mut self, what: &str) -> Result<String> {
         let (mut text, mut end) = (String::new(), self.span().start);
         loop {

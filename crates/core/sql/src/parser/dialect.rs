@@ -1,6 +1,6 @@
 //! The dialect: which operators exist, and the operands that standard SQL lacks (`->`, lambdas, constructors, nested types).
 //!
-//! It parses every operand itself, so that `sqlparser` never tries alternatives, which can take exponential time.
+//! The dialect parses every expression operand itself, so that `sqlparser` never backtracks, which can take exponential time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -35,9 +35,11 @@ pub(super) mod form {
     pub const SUBSCRIPT: char = '[';
     /// Marks a CAST. The tuple's prefix is the target type as JSON.
     pub const CAST: char = ':';
-    /// Marks an INTERVAL. The tuple's prefix is the months and the milliseconds as JSON.
+    /// The tag for an INTERVAL literal, which the parser represents as a prefixed tuple. The prefix holds its months and milliseconds as
+    /// JSON.
     pub const INTERVAL: char = 'i';
-    /// Marks a CASE, whose arguments are WHEN, THEN and ELSE.
+    /// The tag that identifies a CASE expression in the parser's intermediate tree. Its arguments are the WHEN, THEN and ELSE
+    /// expressions.
     pub const CASE: char = '?';
     pub const ARRAY: char = 'a';
     /// Marks a MAP constructor, whose arguments alternate between keys and values.
@@ -98,7 +100,8 @@ impl Dialect for StreamDialect {
 }
 
 impl Cursor<'_, '_> {
-    /// Refuses the forms after IS and IN that only `sqlparser` knows. It tries to parse a query after IN, which must fail at once.
+    /// Rejects IS and IN syntax that `sqlparser` accepts but this dialect does not. A subquery after IN is rejected here, before
+    /// `sqlparser` tries to parse it.
     fn check_predicate(&mut self) -> Result<()> {
         let forms = ["IS NULL", "IS NOT NULL", "IS DISTINCT FROM", "IS NOT DISTINCT FROM"];
         if self.is("IS") && !forms.iter().any(|form| self.is(form)) {

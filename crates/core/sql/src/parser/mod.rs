@@ -1,7 +1,7 @@
-//! From text to [`Statement`]s.
+//! Parses SQL text into [`Statement`]s.
 //!
-//! `sqlparser` supplies the tokenizer and the parser of expressions, which `dialect` adapts; `convert` turns its expressions into
-//! ours. Statements, queries and types have no counterpart there and are parsed from its tokens.
+//! The `sqlparser` crate tokenizes the text and parses expressions. The module `dialect` adapts its syntax, and `convert` maps its
+//! expressions to this crate's syntax tree. Statements, queries and types are parsed here, directly from the tokens.
 
 mod convert;
 mod cursor;
@@ -89,7 +89,7 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
                 format!("A statement can have at most {MAX_OPERATORS} operators. Use IN for a long list.");
             return Err(Error::at(cursor::position(token.span), message));
         }
-        // There is no shift operator; `>>` closes two types.
+        // Split `>>` into two `>` tokens: it closes two nested types, and the language has no shift operator.
         if token.token == Token::ShiftRight {
             tokens.extend([0, 1].map(|_| TokenWithSpan::new(Token::Gt, token.span)));
         } else {

@@ -26,7 +26,7 @@ const CLAUSES: [&str; 8] =
     ["WINDOW", "WHERE", "GROUP BY", "PARTITION BY", "HAVING", "EMIT", "ORDER BY", "LIMIT"];
 
 impl Cursor<'_, '_> {
-    /// A SELECT up to its ORDER BY.
+    /// Parses a SELECT statement up to its ORDER BY clause.
     pub(super) fn select(&mut self, enclosing: &Enclosing) -> Result<Query> {
         self.expect("SELECT")?;
         let (distinct, items) = (self.take("DISTINCT"), self.list(Self::select_item)?);
@@ -168,7 +168,7 @@ impl Cursor<'_, '_> {
     }
 
     fn window(&mut self) -> Result<Window> {
-        // A window may have a name, which nothing refers to.
+        // Skip the optional window name, which is never used.
         if self.word(0).is_some() && self.word(1).is_some() && *self.peek(2) == Token::LParen {
             self.advance();
         }
@@ -228,7 +228,7 @@ impl Cursor<'_, '_> {
         if is_tuple == Some(true) { self.parenthesized(Self::expr) } else { self.list(Self::expr) }
     }
 
-    /// NULL sorts as the largest value by default, as in PostgreSQL.
+    /// Parses one ORDER BY item. By default NULL sorts as the largest value, as in PostgreSQL.
     fn sort_key(&mut self) -> Result<(Expr, Direction)> {
         let expr = self.expr()?;
         let descending = !self.take("ASC") && self.take("DESC");

@@ -15,7 +15,7 @@ fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
         let (length, is_blank) = match first {
             '\'' | '"' | '`' => (until(1, &rest[..1]), false),
             '-' if rest.starts_with("--") => (until(2, "\n"), true),
-            // An unfinished comment is an error, so it belongs to a statement.
+            // Treat an unterminated `/*` comment as statement text, so that parsing reports the error.
             '/' if rest.starts_with("/*") => (until(2, "*/"), until(2, "*/").is_some()),
             _ => (Some(first.len_utf8()), first.is_whitespace() || first == '\u{feff}'),
         };

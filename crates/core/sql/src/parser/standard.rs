@@ -1,4 +1,4 @@
-//! The operands of standard SQL that ksqlDB lacks. Most become calls and casts.
+//! Parses standard SQL expressions that ksqlDB lacks, such as EXTRACT and INTERVAL. Most are rewritten as function calls and casts.
 
 use sqlparser::ast::{Expr, Value};
 use sqlparser::tokenizer::{Span, Token};
@@ -89,7 +89,7 @@ impl Cursor<'_, '_> {
         self.expect_token(&Token::RParen).map(|()| node(form::CALL, "DATE_PART", span, args))
     }
 
-    /// A call, with the clauses after its arguments.
+    /// Builds a function call, parsing any clauses after its argument list, such as WITHIN GROUP.
     pub(super) fn finish_call(&mut self, name: &str, span: Span, mut args: Vec<Expr>) -> Result<Expr> {
         if self.take("WITHIN GROUP") {
             self.expect_token(&Token::LParen)?;

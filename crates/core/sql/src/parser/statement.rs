@@ -9,7 +9,7 @@ use crate::source::{ColumnRole, SourceKind};
 
 type Rule = fn(&mut Cursor<'_, '_>) -> Result<Statement>;
 
-/// The first word of each statement, and the rule for the rest.
+/// The keyword that starts each kind of statement, with the function that parses the rest of it.
 const STATEMENTS: [(&str, Rule); 18] = [
     ("CREATE", |it| it.create()),
     ("INSERT", |it| it.insert()),

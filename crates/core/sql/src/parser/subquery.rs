@@ -1,4 +1,4 @@
-//! WITH, UNION and subqueries in FROM. All three become relations that have queries.
+//! Parses WITH, UNION and subqueries in FROM. Each becomes a relation that contains the nested queries.
 
 use sqlparser::tokenizer::Token;
 
@@ -10,7 +10,7 @@ use crate::limits::{MAX_RELATIONS, MAX_SUBQUERY_DEPTH};
 /// The WITH definitions and nesting depth that a subquery inherits from the enclosing queries.
 #[derive(Clone, Default)]
 pub(super) struct Enclosing {
-    /// The queries of WITH. A later one hides an earlier one.
+    /// The common table expressions (WITH queries) in scope. A later one shadows an earlier one with the same name.
     pub named: Vec<Relation>,
     depth: usize,
 }
@@ -85,7 +85,7 @@ impl Cursor<'_, '_> {
         }
         let position = self.position();
         let mut branches = vec![self.select(&enclosing)?];
-        // UNION removes the duplicates of all branches to its left.
+        // Count the leading branches to deduplicate: a UNION without ALL removes duplicates across all branches up to its right operand.
         let mut distinct_count = 0;
         while self.take("UNION") {
             if !self.take("ALL") {
@@ -107,7 +107,8 @@ impl Cursor<'_, '_> {
         let mut query =
             if branches.len() == 1 { branches.remove(0) } else { union(branches, false, position) };
         self.order_and_limit(&mut query)?;
-        // Each reference to a WITH query expands it again, so the statement's size could double with each definition.
+        // Enforce the size limits after each query: every reference to a WITH query expands it again, so the statement could double in
+        // size with each definition.
         if query.relations().len() > MAX_RELATIONS || depth(&query) > MAX_SUBQUERY_DEPTH {
             return Err(self.too_large());
         }

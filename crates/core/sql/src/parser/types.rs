@@ -44,7 +44,7 @@ impl Cursor<'_, '_> {
             return Err(Error::at(position, format!("A type can have at most {MAX_TYPE_DEPTH} levels.")));
         }
         let ty = if let Some((name, ty)) = SIMPLE.iter().find(|(name, _)| self.take(name)) {
-            // DESCRIBE prints VARCHAR(STRING).
+            // Accept the type `VARCHAR(STRING)`, because DESCRIBE prints it that way.
             if *name == "VARCHAR" && self.take_token(&Token::LParen) {
                 self.expect("STRING")
                     .map_err(|error| Error { message: "VARCHAR has no length.".to_owned(), ..error })?;

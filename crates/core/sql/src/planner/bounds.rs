@@ -16,7 +16,8 @@ use crate::value::{Row, Value};
 const MAX_KEYS: usize = 10_000;
 const ALL: RangeInclusive<i64> = i64::MIN..=i64::MAX;
 
-/// Records outside these bounds cannot change the result, so they need not be read. The query still applies all of its WHERE.
+/// The timestamps, offsets, partitions, windows and keys that a query's WHERE clause can match. Other records need not be read. The query
+/// still applies the whole WHERE clause.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bounds {
     /// The range of record timestamps to read.
@@ -86,7 +87,7 @@ fn values(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> Option<Vec<V
     Some(found)
 }
 
-/// A range that contains an integer column wherever a condition is true.
+/// The range of values that an integer column can have in rows that satisfy a condition.
 fn range(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> RangeInclusive<i64> {
     let is_column = |expr: &Expr| {
         let is_widened = expr.op == Op::Cast && expr.ty == Type::BigInt;

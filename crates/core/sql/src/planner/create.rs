@@ -1,4 +1,4 @@
-//! CREATE STREAM and CREATE TABLE over a topic, ALTER, and the rules for every source.
+//! Plans CREATE STREAM and CREATE TABLE over a topic, and ALTER. Also has the validation that applies to every stream and table.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -204,7 +204,8 @@ impl Planner<'_> {
         schema.to_type(spec.schema_name.as_deref()).map_err(Error::new)
     }
 
-    /// Checks the topic of a source against the properties, or describes it if it does not exist. `like` supplies the defaults.
+    /// Validates a stream's or table's existing topic against the WITH properties, or returns the topic to create if it does not exist.
+    /// `like` is the topic that supplies the defaults.
     pub(super) fn topic_to_create(
         &self,
         source: &Source,
@@ -299,7 +300,7 @@ impl Planner<'_> {
         TimestampReader::new(source).map(drop)
     }
 
-    /// OR REPLACE may only append columns to the value, since the topic keeps its records.
+    /// Validates CREATE OR REPLACE, which may only append value columns, because the topic keeps its existing records.
     pub(super) fn check_replacement(&self, create: &Create, new: &Source) -> Result<()> {
         let old = self.catalog.source(&new.name).filter(|_| create.or_replace);
         if create.or_replace && (new.read_only || old.is_some_and(|old| old.read_only)) {

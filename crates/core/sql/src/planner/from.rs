@@ -19,19 +19,19 @@ use crate::record::infer;
 use crate::source::{ColumnRole, KeyWindow, Source, SourceKind};
 use crate::types::Type;
 
-/// The rows of a query after some of its steps.
+/// A partly planned query: its pipeline so far, and the columns, keys and partitioning of the rows that the pipeline produces.
 pub(super) struct Flow {
     pub pipeline: Pipeline,
     pub scope: Scope,
     pub width: usize,
     pub kind: SourceKind,
     pub keys: Vec<KeyColumn>,
-    /// The encoding whose hash gives each row's partition, if there is one.
+    /// The key serialization whose hash determines each row's partition; `None` if the rows are not known to be partitioned by key.
     pub partitioned_by: Option<KeyEncoding>,
     pub window: Option<KeyWindow>,
     /// The topic that determines the partition count; `None` after a repartition, which can choose any count.
     pub fixed_by: Option<String>,
-    /// For each source from left to right, its branches if it is a subquery.
+    /// One entry per source in the FROM clause, left to right: the SELECT branches of a subquery, or `None` for any other source.
     pub subqueries: Vec<Option<Vec<Select>>>,
 }
 
@@ -50,10 +50,11 @@ impl KeyColumn {
     }
 }
 
-/// The encoding of a source's own keys. A key with a schema id in it has none, because equal keys can have different ids.
+/// The key encoding of a source's topic. `None` for formats with a schema id prefix, because equal keys can have different schema ids.
 pub(super) fn own_encoding(source: &Source) -> Option<KeyEncoding> {
     let mut fields = source.fields(Part::Key);
-    // Key column names affect the encoding only if they are part of the serialized key.
+    // Normalize the key column names unless they are serialized into the key, so that encodings which produce the same bytes compare
+    // equal.
     if source.key_format.unwrapped || source.key_format.format != Format::Json {
         fields.iter_mut().enumerate().for_each(|(index, field)| field.name = format!("K{index}"));
     }
@@ -73,8 +74,8 @@ fn bare_pipeline(source: &Source) -> Pipeline {
     }
 }
 
-/// Reads a table into a store whose keys have an encoding, by default the table's own. The store has all declared columns, so that
-/// a replacement of the query can select others.
+/// Plans reading a table into a state store whose keys use `encoding`, by default the table's own key encoding. The store keeps all
+/// declared columns, so that a replacement query can select different ones.
 pub(super) fn table_pipeline(
     source: &Source,
     own: Option<KeyEncoding>,
@@ -149,7 +150,7 @@ impl Flow {
         }
     }
 
-    /// Makes a table of a source's records.
+    /// Materializes a source topic's records as a table, repartitioning them first if necessary.
     fn materialize(&mut self, encoding: Option<KeyEncoding>) {
         self.pipeline = table_pipeline(&self.pipeline.source, self.partitioned_by.clone(), encoding);
         if let Some(Step::Repartition { encoding, .. }) = self.pipeline.steps.first() {
@@ -162,8 +163,8 @@ impl Flow {
             && self.keys.iter().zip(exprs).all(|(key, expr)| key.equal.contains(expr))
     }
 
-    /// Repartitions by `exprs`, unless they are already the key in this encoding. `local` has the same expressions over this side's own
-    /// row.
+    /// Adds a repartition by `exprs`, unless the rows already have that key and encoding. `local` has the same expressions with column
+    /// positions relative to this join input.
     pub fn partition(&mut self, exprs: &[Expr], local: &[Expr], encoding: &KeyEncoding) {
         let is_keyed = self.is_keyed_by(exprs) && self.window.is_some() == encoding.window.is_some();
         if !is_keyed || self.partitioned_by.as_ref().is_none_or(|own| own.format != encoding.format) {
@@ -275,7 +276,7 @@ impl Planner<'_> {
         Ok(flow)
     }
 
-    /// The stream or table of a name, or else a stream over the topic of that name.
+    /// Resolves a name in FROM to a stream or table in the catalog, or else to a stream over the topic with that name.
     fn relation(&self, relation: &Relation, mode: Mode) -> Result<Source> {
         let missing = match self.catalog.require(&relation.name.text) {
             Ok(source)
@@ -387,7 +388,8 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Keys of different types have different bytes, and so different partitions.
+    /// Checks that both join keys have the same type. Different types serialize differently, so equal keys would be in different
+    /// partitions.
     fn check_types(&self, scope: &Scope, on: &ast::Expr) -> Result<()> {
         let mut analyzer = Analyzer::new(scope, self.host);
         let (a, b) = (analyzer.expr(&on.args[0])?, analyzer.expr(&on.args[1])?);

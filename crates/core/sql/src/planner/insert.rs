@@ -83,7 +83,7 @@ impl Planner<'_> {
         }
     }
 
-    /// ksqlDB ignores the fields of a STRUCT literal that its column lacks.
+    /// Removes the fields of a STRUCT literal that the target column lacks, because ksqlDB ignores them.
     fn without_unknown_fields(&self, literal: Expr, target: &Type) -> Expr {
         let (Op::Struct, Type::Struct(given), Type::Struct(known)) = (&literal.op, &literal.ty, target)
         else {

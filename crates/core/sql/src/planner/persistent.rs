@@ -21,7 +21,8 @@ impl Planner<'_> {
     pub(super) fn shape_persistent(&self, query: &Query) -> Result<(QueryBody, Options)> {
         let mut examined = BTreeSet::new();
         let mut unhashed_topics = BTreeSet::new();
-        // Repartitioning one side of a join can make the query rely on the other side's partitioning, so plan until nothing changes.
+        // Plan again until no further source needs repartitioning: repartitioning one side of a join can make the query depend on the
+        // other side's partitioning, which must then be checked too.
         loop {
             let shaped = self.shape(query, Mode::Persistent, &unhashed_topics)?;
             let before = unhashed_topics.len();
@@ -65,13 +66,15 @@ fn filters(steps: &[Step]) -> Vec<&Step> {
     steps.iter().filter(|step| matches!(step, Step::Filter(_))).collect()
 }
 
-/// The filters before the aggregation of a table. An update has to subtract exactly the rows that were added.
+/// The filter steps that precede a table aggregation. They matter because a table update must subtract exactly the rows that were added
+/// to the aggregate.
 fn filters_of_added_rows(pipeline: &Pipeline) -> Vec<&Step> {
     let aggregate = pipeline.steps.iter().position(|step| matches!(step, Step::Aggregate(it) if it.of_table));
     filters(&pipeline.steps[..aggregate.unwrap_or(0)])
 }
 
-/// A replaced query keeps its offsets and its state, so it must read the same topics, and store the same rows under the same keys.
+/// Checks that a new plan can replace a running query. The query keeps its offsets and state, so the plan must read the same topics and
+/// store the same rows under the same keys.
 fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
     let stateful = |pipeline: &Pipeline| {
         let steps = pipeline

@@ -28,7 +28,8 @@ struct Namer<'a> {
 }
 
 impl Namer<'_> {
-    /// In a join, a column gets its source as a prefix if another source has that name too, or if a star selects it.
+    /// The result name of a source column. In a join it is prefixed with the source's alias if another source has a column of that name,
+    /// or if `*` selects it.
     fn column(&self, entry: &Entry, by_star: bool) -> String {
         let is_shared = || {
             self.scope.entries.iter().any(|other| other.name == entry.name && other.source != entry.source)
@@ -49,7 +50,8 @@ impl Namer<'_> {
         }
     }
 
-    /// A field keeps its name, with a number if that is taken. Other expressions are `KSQL_COL_0` and so on.
+    /// Generates the result column name for an expression without an alias. A field keeps its name, with a number appended if that is
+    /// taken; other expressions become `KSQL_COL_0` and so on.
     fn expression(&mut self, expr: &Expr) -> String {
         if let Some(entry) = self.scope.entry(expr) {
             return self.column(entry, false);
@@ -140,7 +142,7 @@ pub(super) fn items(
     Ok(items)
 }
 
-/// Expands `*` to the key, window and value columns of each source. The old key comes last if there is a new one.
+/// Expands `*` to the key, window and value columns of each source. If the query changes the key, the original key columns come last.
 fn star<'a>(
     scope: &'a Scope,
     source: Option<&Name>,

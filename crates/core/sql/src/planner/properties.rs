@@ -24,7 +24,7 @@ const NAMES: &[&str] = &[
 #[derive(Clone, Copy)]
 pub(super) struct WithClause<'a>(&'a [(Name, Literal)]);
 
-/// The name of a property that exists for keys and for values.
+/// Builds the WITH property name `KEY_<suffix>` or `VALUE_<suffix>`.
 pub(super) fn of_part(part: Part, suffix: &str) -> String {
     format!("{}_{suffix}", if part == Part::Key { "KEY" } else { "VALUE" })
 }
@@ -61,7 +61,7 @@ impl<'a> WithClause<'a> {
         self.0.iter().find(|(known, _)| known.text == name).map(|(_, value)| value.text())
     }
 
-    /// An error that points at a property.
+    /// Creates an error located at the named property of the WITH clause.
     pub fn error(self, name: &str, message: impl Into<String>) -> Error {
         let position = self.0.iter().find(|(known, _)| known.text == name).map(|(known, _)| known.position);
         Error::at(position.unwrap_or_default(), message)
@@ -195,7 +195,8 @@ impl Planner<'_> {
         Ok(with.wrap_single_value()?.map_or(default, |wrap| !wrap))
     }
 
-    /// Sets the wrapping of a format for its columns. A key with one column is unwrapped wherever that is possible.
+    /// Decides whether a single column is serialized as a bare value or inside a record (`WRAP_SINGLE_VALUE`). A single-column key is
+    /// bare if the format allows it.
     pub(super) fn wrap(
         &self,
         with: WithClause<'_>,

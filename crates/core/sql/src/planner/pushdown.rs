@@ -7,8 +7,8 @@ use crate::expr::{Expr, Op};
 use crate::plan::{JoinMethod, Pipeline, Step};
 use crate::types::Type;
 
-/// Gives each table the conjuncts of `filter` that read only its columns. The caller still applies all of `filter` after the joins,
-/// which also drops the tombstones of rows that were never in the result.
+/// Pushes each AND term of `filter` that reads only one table's columns down to that table. The caller still applies all of `filter`
+/// after the joins, which also drops the tombstones of rows that were never in the result.
 pub(super) fn push_down(pipeline: &mut Pipeline, filter: &Expr) {
     let mut joins = pipeline.steps.iter().filter_map(|step| match step {
         Step::Join(join) => Some(join),

@@ -71,7 +71,7 @@ pub(crate) fn check_scalar(expr: Expr, place: &str) -> Result<Expr> {
     }
 }
 
-/// A call that is moved out of its expression cannot see the parameters of a lambda around it.
+/// Rejects aggregates, table functions and the query's window bounds in a call's arguments.
 fn check_arguments(call: &Expr) -> Result<()> {
     let Op::Call(name) = &call.op else { return Ok(()) };
     call.args
@@ -213,7 +213,8 @@ impl Planner<'_> {
             calls: Vec::new(),
             mode,
         };
-        // The aggregates are collected first, since the bounds of the window follow them in the row.
+        // Rewrite in two passes. The first only collects the aggregate calls, because the window bounds come after them in the row, so
+        // their column positions depend on the count.
         for is_second_pass in [false, true] {
             for item in shaped.outputs().chain(&mut having) {
                 let lifted = item
@@ -341,7 +342,8 @@ impl AggregateRewriter {
         Expr::column(self.keys.len() + index, label, ty)
     }
 
-    /// History queries follow standard SQL where ksqlDB does not: the sum, mean and deviation of too few values are NULL.
+    /// Rewrites SUM, AVG and STDDEV_SAMP to return NULL if they have too few input values. Queries over stored data (history queries)
+    /// follow standard SQL here, unlike ksqlDB.
     fn standard(&mut self, name: &str, call: &Expr) -> Expr {
         let (name, least) = match name {
             "SUM" | "AVG" => (name, 1),
@@ -423,7 +425,7 @@ pub(super) fn finish(mut pipeline: Pipeline, columns: Vec<Expr>) -> Pipeline {
                 exprs.iter().collect()
             }
             Step::Repartition { keys, .. } => keys.iter().flatten().collect(),
-            // A filtered table reads no further columns: its condition is part of the filter step that follows.
+            // Building a table marks no columns as used: its filter condition, if any, is repeated in the later filter step.
             Step::ToTable | Step::ToFilteredTable(_) => Vec::new(),
             Step::Join(join) => {
                 read.extend(

@@ -36,7 +36,7 @@ pub struct Select {
     /// For each source, in input order: its UNION branches if it is a subquery.
     pub(crate) subqueries: Vec<Option<Vec<Select>>>,
     pub(crate) is_provisional: bool,
-    /// For each result column, the part of the key that supplies it in a tombstone, if any.
+    /// For each result column, the part of the record key from which its value is taken when the record is a tombstone, if any.
     pub(crate) key_parts: Vec<Option<KeyPart>>,
     pub(crate) is_windowed: bool,
 }
@@ -53,13 +53,13 @@ pub(crate) enum KeyPart {
 pub struct Input {
     pub source: Source,
     pub bounds: Bounds,
-    /// Whether the query uses ROWPARTITION or ROWOFFSET, which only the topic has.
+    /// Whether the query uses ROWPARTITION or ROWOFFSET, which are available only when reading the topic itself.
     pub reads_positions: bool,
 }
 
 impl Select {
-    /// The same history query, but it fails with [`ErrorKind::Misfit`](crate::ErrorKind::Misfit) at a record that could change the
-    /// inferred columns.
+    /// Returns a copy of this query over existing records that fails with [`ErrorKind::Misfit`](crate::ErrorKind::Misfit) if a record
+    /// could change the columns inferred so far.
     #[must_use]
     pub fn provisional(&self) -> Select {
         Select { is_provisional: true, ..self.clone() }
@@ -80,7 +80,7 @@ fn has_aggregate(expr: &ast::Expr) -> bool {
     function.is_some_and(|it| matches!(it.body, Body::Aggregate(_))) || expr.args.iter().any(has_aggregate)
 }
 
-/// A push aggregation without GROUP BY, with a constant as its key.
+/// Rewrites a push aggregation without GROUP BY to group by a constant key; `None` for any other query.
 fn with_one_group(query: &Query) -> Option<Query> {
     let aggregates =
         query.items.iter().any(|item| matches!(item, SelectItem::Expr(expr, _) if has_aggregate(expr)));

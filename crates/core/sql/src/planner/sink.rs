@@ -57,8 +57,8 @@ fn fields(items: &[Item]) -> Vec<Field> {
 }
 
 impl Planner<'_> {
-    /// Plans a CREATE … AS SELECT. A replaced query's state cannot hold columns added to its sources since, so the replacement may omit
-    /// them.
+    /// Plans a CREATE [OR REPLACE] … AS SELECT. If a replacement fails to plan, retries without the source columns added since the
+    /// original query was created, because its state cannot hold them.
     pub(super) fn create_or_replace_as(
         &self,
         create: &Create,
@@ -79,7 +79,7 @@ impl Planner<'_> {
         })
     }
 
-    /// Plans the query that writes a new stream or table. A replacement keeps the options of the old plan.
+    /// Plans the persistent query that writes a new stream or table. With CREATE OR REPLACE, the options of the old plan are kept.
     fn shape_sink(
         &self,
         query: &Query,

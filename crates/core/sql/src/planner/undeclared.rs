@@ -30,14 +30,14 @@ pub fn processing_log_source(topic: &str) -> Source {
 }
 
 impl Planner<'_> {
-    /// The processing log, if the relation names its stream or its topic.
+    /// Returns the processing log as a query source if `relation` names the log's stream or topic.
     pub(super) fn processing_log(&self, relation: &Relation) -> Option<Source> {
         let topic = self.topics.processing_log();
         (relation.name.text == PROCESSING_LOG || relation.spelling.eq_ignore_ascii_case(topic))
             .then(|| processing_log_source(topic))
     }
 
-    /// Plans the branches of a subquery, with the names of the first and types that suit all.
+    /// Plans the UNION branches of a subquery. The result has the first branch's column names, and types common to all branches.
     pub(super) fn subquery(&self, name: &str, queries: &[Query]) -> Result<(Source, Vec<Select>)> {
         if queries.iter().any(|query| query.emit.is_some()) {
             return Err(Error::new("A subquery or a part of a UNION cannot have EMIT."));

@@ -12,12 +12,12 @@ use crate::format::{Format, FormatSpec, TypeSurvey, WriterSchema, subject};
 use crate::host::Host;
 use crate::types::{Field, Type};
 
-/// The column for a key or value that is not a record.
+/// The name of the single column for a key or value that has no fields: ROWKEY or ROWVAL.
 pub(crate) fn sole_name(part: Part) -> &'static str {
     if part == Part::Key { "ROWKEY" } else { "ROWVAL" }
 }
 
-/// The columns of a key or value of a type.
+/// The SQL columns for a record key or value of type `ty`: the struct's fields, or with `unwrapped` a single column named `sole_name`.
 pub(crate) fn columns(ty: Type, unwrapped: bool, sole_name: &str) -> Result<Vec<Field>, String> {
     match ty {
         _ if unwrapped => Ok(vec![Field::new(sole_name, ty)]),
@@ -48,14 +48,14 @@ pub(crate) fn upper_case(ty: &Type) -> Type {
     }
 }
 
-/// Bytes that are text in UTF-8 without control characters other than white space.
+/// Returns the bytes as text if they are valid UTF-8 and contain no control characters other than whitespace.
 pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
     std::str::from_utf8(bytes)
         .ok()
         .filter(|text| !text.contains(|it: char| it.is_control() && !it.is_whitespace()))
 }
 
-/// The format and the columns that most records of a sample have in one part; `None` if they are all null.
+/// Infers the format and columns of the key or value from the majority of the sampled records; `None` if all are null.
 pub(crate) fn from_sample(
     topic: &str,
     records: &[RawRecord],

@@ -77,7 +77,8 @@ impl RecordReader {
         Ok(RecordReader { topic: source.topic.clone(), key: reader(Part::Key)?, value: reader(Part::Value)? })
     }
 
-    /// The columns of a key without its window, or of a value; none if the bytes represent null.
+    /// Deserializes a record's value, or its key without the window suffix, into column values. Returns an empty row if the bytes
+    /// represent null.
     pub fn read(&self, part: Part, bytes: &[u8]) -> Result<Row, String> {
         let field = topology::Field { topic: &self.topic, part, headers: &[] };
         if part == Part::Key { &self.key } else { &self.value }

@@ -33,7 +33,8 @@ pub(crate) struct RowReader {
     object_reader: Option<ObjectReader>,
 }
 
-/// The schema that is derived from the columns of PROTOBUF_NOSR, and its message.
+/// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the index of its message type. `None` for
+/// other formats.
 fn own_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<(Arc<WriterSchema>, usize)>, String> {
     let derived =
         (spec.format == Format::ProtobufNoSr).then(|| derive_schema(spec, columns)).transpose()?.flatten();
@@ -93,7 +94,7 @@ impl RowReader {
                 let mut row = Row::with_capacity(self.capacity);
                 delimited::read(bytes, &self.columns, self.spec.delimiter, &mut row).map(|()| row)
             }
-            // A record of JSON_SR can be read without its schema.
+            // Strip the schema id prefix and parse plain JSON, because a JSON_SR record can be read without its schema.
             Format::Json | Format::JsonSr => self.read_json(without_prefix(bytes)),
             _ => match self.own_schema.as_ref().map(|(schema, id)| (&schema.0, *id)) {
                 Some((Model::Protobuf(layout, _), id)) => {
@@ -105,7 +106,8 @@ impl RowReader {
         row.map_err(FormatError::from)
     }
 
-    /// As [`RowReader::read`], but a flat JSON object reuses `row`. That must have only NULLs, and may keep those after the columns.
+    /// Deserializes like [`RowReader::read`], but reuses `row` for a flat JSON object. `row` must contain only NULLs, and may keep extra
+    /// NULLs after the columns.
     pub fn read_into(
         &self,
         field: topology::Field<'_>,
@@ -270,7 +272,8 @@ impl RowWriter {
     }
 }
 
-/// The schema that `spec` names, or else the last one of the subject if it has the columns, or else a derived one.
+/// Chooses the schema for writing records: the one whose id `spec` gives, else the subject's latest if it can hold the columns, else one
+/// derived from the columns.
 fn choose_schema(
     spec: &FormatSpec,
     columns: &[Field],
@@ -293,7 +296,7 @@ fn choose_schema(
     Ok((id, Arc::new(WriterSchema::new(&derived).map_err(Error::new)?)))
 }
 
-/// Whether a schema of one type can take the values of the other.
+/// Whether values of the SQL type `ty` can be written with a schema whose type is `schema`.
 pub(crate) fn holds(schema: &Type, ty: &Type) -> bool {
     match (schema, ty) {
         (Type::Array(schema), Type::Array(ty)) | (Type::Map(_, schema), Type::Map(_, ty)) => {

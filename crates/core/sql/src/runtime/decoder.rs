@@ -1,4 +1,4 @@
-//! From a record to the row of its source, outside a topology.
+//! Decodes a Kafka record into a row of its stream or table, for queries that run without a streams topology.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ pub(super) struct Decoder {
 }
 
 impl Decoder {
-    /// With `is_strict`, a record that could change the inferred columns is invalid.
+    /// Creates a record decoder for a pipeline's source. With `is_strict`, a record that could change the inferred columns is invalid.
     pub fn new(pipeline: &Pipeline, is_strict: bool, host: &Arc<dyn Host>) -> Result<Decoder> {
         let source = &pipeline.source;
         let key = TopicFormat::key(&source.key_format, source.fields(Part::Key), host)?;

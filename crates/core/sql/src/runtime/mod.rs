@@ -1,5 +1,5 @@
-//! Carries out plans. A continuous query becomes a topology (`topology`), which the Streams library runs, or for a push query `push`.
-//! A history query has all its input, so `history` runs the same steps on maps in memory, without serializing any state.
+//! Executes query plans. A continuous query becomes a topology (`topology`), which is run by the Streams library, or by `push` for a push
+//! query. A history query has bounded input, so `history` runs the same steps on in-memory maps, without serializing any state.
 
 mod decoder;
 mod history;
@@ -35,16 +35,16 @@ pub struct ResultRow {
 /// The caller's next action for a history query. It then takes the result rows and calls [`Run::advance`] again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// The records of one of [`Select::inputs`]. A query with a LIMIT can request those of a table twice.
+    /// The caller must feed the records of this index in [`Select::inputs`]. A query with a LIMIT can request a table's records twice.
     Read(usize),
     Continue,
     End,
 }
 
-/// A [`Select`] in progress. The caller reads the records, and stops when it likes.
+/// A running [`Select`] query. The caller reads and feeds the input records, and may stop at any time.
 pub struct Run {
     engine: Engine,
-    /// The rows that LIMIT still allows.
+    /// The number of rows that the query may still return before it reaches its LIMIT.
     remaining: u64,
 }
 
@@ -54,7 +54,7 @@ enum Engine {
 }
 
 impl Run {
-    /// The query fails when its state and the rows that have not been taken need more than about `max_bytes`.
+    /// Prepares a query for execution. The query fails if its state and its buffered result rows exceed about `max_bytes`.
     pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<Run> {
         let engine = if select.is_push {
             Engine::Push(Box::new(Push::new(select, host, max_bytes)?))
@@ -66,7 +66,7 @@ impl Run {
 
     /// Processes a record of one of [`Select::inputs`]. A record that cannot be read goes to [`Host::unusable`].
     ///
-    /// A history query needs the input that [`Run::advance`] has named. After an error the run is over.
+    /// For a history query, the record must be from the input that [`Run::advance`] requested. The query cannot continue after an error.
     pub fn feed(&mut self, input: usize, partition: i32, record: InputRecord<'_>) -> Result<()> {
         if self.ready() as u64 >= self.remaining {
             return Ok(());
@@ -80,7 +80,7 @@ impl Run {
         }
     }
 
-    /// The decoder of the input that [`Run::advance`] has named, with which other threads can prepare [`Run::feed_decoded`].
+    /// The decoder for the input that [`Run::advance`] requested. Other threads can use it to decode records for [`Run::feed_decoded`].
     pub fn decoder(&self) -> Option<Arc<InputDecoder>> {
         match &self.engine {
             Engine::Push(_) => None,
@@ -88,7 +88,8 @@ impl Run {
         }
     }
 
-    /// As [`Run::feed`] for several records. It leaves some in `records` if the rows have to be taken first, or if the query is done.
+    /// Processes several decoded records, like [`Run::feed`]. Some remain in `records` if the caller must take the result rows first, or
+    /// if the query is done.
     pub fn feed_decoded(&mut self, records: &mut Decoded) -> Result<()> {
         match &mut self.engine {
             Engine::Push(_) => unreachable!("a push query has no decoder"),
@@ -112,7 +113,8 @@ impl Run {
         }
     }
 
-    /// The time by which the caller merges partitions. For a push query that joins or has windows, it is the TIMESTAMP column's.
+    /// The timestamp by which the caller orders records across partitions. A push query with joins or windows takes it from the TIMESTAMP
+    /// column.
     pub fn merge_time(&self, input: usize, record: &InputRecord<'_>) -> i64 {
         match &self.engine {
             Engine::Push(push) => push.merge_time(input, record),

@@ -48,7 +48,7 @@ pub(super) struct Push {
 /// The task environment with a fixed clock, because no step of a push query depends on the wall clock.
 const ENVIRONMENT: Environment<'static> = Environment { now_ms: 0, global_stores: &[] };
 
-/// Records of internal topics, each with the task and the input that read it.
+/// An in-memory queue that replaces a push query's internal topics. Each record has the indexes of its destination task and input.
 type Internals = VecDeque<((usize, usize), RawRecord)>;
 
 fn time_decoders(select: &Select, host: &Arc<dyn Host>) -> Result<Vec<Option<Decoder>>> {
@@ -241,7 +241,7 @@ impl Push {
     }
 }
 
-/// A store that adds its memory to the query's.
+/// An in-memory state store whose size counts toward the query's memory usage.
 struct CountedStore(MemoryStore, Arc<AtomicUsize>);
 
 impl CountedStore {

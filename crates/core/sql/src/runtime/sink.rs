@@ -1,4 +1,4 @@
-//! From the rows of a persistent query to the records of its topic.
+//! Serializes the result rows of a persistent query into records for its sink topic.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub struct WriteLimits {
     pub internal_bytes: usize,
     /// How far a timestamp may be after the current time.
     pub max_ahead_ms: i64,
-    /// Whether the sink topic is compacted.
+    /// Whether output records must have a key, because the sink topic is compacted.
     pub needs_key: bool,
 }
 
@@ -89,7 +89,8 @@ fn header_bytes(headers: &[Header]) -> usize {
     headers.iter().map(|(name, value)| LENGTHS + name.len() + value.as_ref().map_or(0, Vec::len)).sum()
 }
 
-/// Serializes results before the topology's sink does, so that a row that does not fit is skipped and does not fail the task.
+/// Serializes result rows before they reach the topology's sink, so that a row that cannot be written is skipped instead of failing the
+/// task.
 pub(super) struct SinkWriter {
     writer: RecordWriter,
     timestamp: Option<TimestampReader>,
@@ -156,7 +157,8 @@ impl Format<Vec<u8>> for SerializedKey {
 /// The store from which pull queries read the table of a persistent query.
 #[derive(Clone)]
 pub struct TableStore {
-    /// Whether each key is in the partition of its hash. Otherwise it is where the producer of the source put it.
+    /// Whether a key's partition can be computed from its hash. Otherwise the key is in the partition that the source topic's producer
+    /// chose.
     pub is_hashed: bool,
     pub(super) spec: StoreSpec,
     /// The query steps that turn the store's rows into the table's rows.
@@ -178,8 +180,8 @@ impl TableStore {
         self.spec.encode_key::<Row>(&columns.to_vec()).map_err(|error| error.to_string())
     }
 
-    /// An entry of the store as the record that the table's topic has for it; `None` if WHERE or HAVING leaves it out, or if
-    /// the query has skipped it because it does not fit the topic's format.
+    /// Converts a store entry to the corresponding record of the table's topic; `None` if WHERE or HAVING filters it out, or if the query
+    /// skipped it because the topic's format cannot represent it.
     pub fn record(
         &self,
         key: &[u8],

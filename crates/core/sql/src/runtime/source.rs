@@ -1,4 +1,4 @@
-//! From the records of a source to its rows.
+//! Deserializes the records of a stream's or table's topic into SQL rows.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::source::{ColumnRole, KeyWindow};
 use crate::types;
 use crate::value::{Row, Value};
 
-/// The format of a source's keys or values. It also writes keys for stores, unless they need a schema id.
+/// The deserializer for the keys or values of a source topic, and a serializer for state store keys unless the format needs a schema id.
 pub(super) struct TopicFormat {
     pub reader: RowReader,
     writer: Option<RowWriter>,
@@ -70,7 +70,7 @@ pub(super) fn key_format(format: impl Format<Row>, window: Option<KeyWindow>) ->
     }
 }
 
-/// The columns and the window of a key.
+/// Splits a record key into its column values and, for a windowed key, its window.
 pub(super) fn split_key(key: Option<&graph::Value>, is_windowed: bool) -> (&[Value], Option<Window>) {
     match key {
         None => (&[], None),

@@ -74,8 +74,8 @@ impl Plan {
         let topology = builder.graph.build().map_err(|error| Error::new(error.to_string()))?;
         let has_headers =
             target.columns.iter().any(|column| !matches!(column.role, ColumnRole::Key | ColumnRole::Value));
-        // A pull query reapplies the filters and projections to the store's rows. They must be deterministic to give the rows of the
-        // sink topic.
+        // Let pull queries use the state store only if the filters and projections are deterministic, because they are reapplied to the
+        // stored rows and must give the same rows as the sink topic.
         let is_volatile = self.pipeline.steps.iter().any(|step| match step {
             Step::Filter(condition) => condition.is_volatile(),
             Step::Project(columns) => columns.iter().any(Expr::is_volatile),
@@ -126,7 +126,7 @@ fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
     })
 }
 
-/// A step on the rows of a table, which a pull query repeats.
+/// A query step that transforms a table's rows. A pull query reapplies it to the rows that it reads from the state store.
 pub(super) enum TableStep {
     Filter(Program),
     Project(Vec<Program>),
@@ -143,7 +143,7 @@ impl TableStep {
     }
 }
 
-/// A stream or table of rows in the graph.
+/// A stream or table of SQL rows in the topology that is being built.
 pub(super) struct Rows {
     flow: Flow,
     is_table: bool,
@@ -198,7 +198,7 @@ impl Builder {
         Builder { local: Some(partition), ..Builder::new("push", host, plan, WriteLimits::NONE) }
     }
 
-    /// Refuses the rows that are too large for a store or an internal topic.
+    /// Adds an operator that drops and reports rows that are too large for a state store or an internal topic.
     fn storable(&mut self, flow: &Flow, is_windowed: bool) -> Flow {
         let limits = self.limits;
         let flow = self.graph.transform(flow, false, move |record, out| {
@@ -417,7 +417,8 @@ impl Builder {
     /// Builds the two inputs of a join. If the result depends on arrival order, they are aligned by time after a repartition.
     fn join_inputs(&mut self, left: &Rows, join: &Join) -> Result<[Flow; 2]> {
         let is_lookup = join.method == JoinMethod::StreamTable;
-        // In a stream-table join, the table's last step writes its state store, and must run after the alignment.
+        // In a stream-table join, defer the table's last step, which writes its state store, until after both inputs are ordered by
+        // timestamp.
         let (before, after) = join.right.steps.split_at(join.right.steps.len() - usize::from(is_lookup));
         let source = self.source(&join.right)?;
         let right = before.iter().try_fold(source, |rows, step| self.step(rows, step))?;
@@ -495,7 +496,8 @@ impl Builder {
         Ok(Rows::table(table, is_windowed, name))
     }
 
-    /// The new key of a table's row. A row whose key is too large is left out both when it is added and when it is removed.
+    /// Returns the function that computes a table row's new key. A row whose new key is too large is skipped both when it is added and
+    /// when it is removed.
     fn key_of_table_row(
         &self,
         keys: &[Expr],

@@ -1,4 +1,4 @@
-//! The binary formats against the JSON mapping of `headwater_schema`, and on damaged records.
+//! Tests the binary formats by comparing them with the JSON mapping of `headwater_schema`, and by reading corrupt records.
 
 use std::error::Error;
 
@@ -13,7 +13,7 @@ const COLUMNS: &str = "o BOOLEAN, i INT, b BIGINT, d DOUBLE, m DECIMAL(6, 2), t 
 const VALUES: &str = "TRUE, -7, 5000000000, 0.25, -12.5, 'a,é', TO_BYTES('hi', 'utf8'), '1969-12-31', '01:02:03.004', '2024-02-29T10:00:00.5'";
 const ROW: &str = r#"true | -7 | 5000000000 | 0.25 | -12.50 | "a,é" | "aGk=" | "1969-12-31" | "01:02:03.004" | "2024-02-29T10:00:00.500""#;
 
-/// A stream with one record of every type that the format has.
+/// Creates a session with the stream `s` and inserts one row, which has a column of every type that `format` supports.
 fn filled(format: &str) -> Session {
     let (mut session, is_flat) = (Session::new(), format == "DELIMITED");
     let (columns, values, row) = match is_flat {
@@ -96,7 +96,7 @@ fn what_another_encoder_writes_is_read() {
         let (id, codec) = codec(&session, "t-value");
         let mut framed = codec.prefix(id);
         codec.from_json(json, &mut framed).expect("it fits");
-        // The same record with its schema id in a header.
+        // Produce the record twice: with its schema id in a header, and with the id as a prefix of the value.
         let (prefix, bare) = framed.split_at(codec.prefix(id).len());
         let headers = vec![("__value_schema_id".to_owned(), Some(prefix.to_vec()))];
         for (value, headers) in [(bare.to_vec(), headers), (framed, Vec::new())] {
@@ -137,7 +137,7 @@ fn damaged_records_are_read_or_refused() {
 
 #[test]
 fn protobuf_groups_are_read_and_written() {
-    // The second text is what a registry stores for the descriptor of the first.
+    // Test a Protobuf group, and the nested message that a schema registry stores for that group's descriptor.
     for (declaration, written) in [
         ("repeated group Line = 1 { optional int32 n = 2; }", [0x0b, 0x10, 8, 0x0c]),
         ("repeated Line line = 1; message Line { optional int32 n = 2; }", [0x0a, 2, 0x10, 8]),

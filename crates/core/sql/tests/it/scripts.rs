@@ -45,7 +45,7 @@ fn rows(select: &Select, run: &mut Run) -> Vec<String> {
     lines.collect()
 }
 
-/// Records alternate between the partitions of their topic.
+/// Feeds a topic's records from index `from` to a query, assigning them to partitions round-robin.
 fn feed(world: &World, select: &Select, run: &mut Run, input: usize, from: usize) -> Result<usize, Error> {
     let topic = &world.topics[&select.inputs[input].source.topic];
     let partitions = topic.partitions.max(1) as usize;
@@ -213,7 +213,7 @@ impl Session {
         let last: BTreeMap<_, _> =
             changelog.iter().map(|record| (record.key.as_deref().expect("a key"), record)).collect();
         let records = last.into_iter().filter_map(|(key, record)| {
-            // The changelog of fixed windows has a sequence number after the start.
+            // Strip the 4-byte sequence number that follows the window start in the changelog keys of fixed-size windows.
             let sequence_bytes = source.window.and_then(KeyWindow::size_ms).map_or(0, |_| 4);
             let (key, window) = split_window(source, &key[..key.len() - sequence_bytes]);
             let stored =

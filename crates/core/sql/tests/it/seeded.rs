@@ -133,7 +133,7 @@ fn nested(open: &str, inner: &str, close: &str, levels: usize) -> String {
     format!("{}{inner}{}", open.repeat(levels), close.repeat(levels))
 }
 
-/// The thread of a test has the 2 MiB of stack that the crate promises to need at most.
+/// Also checks stack usage: a test thread has 2 MiB of stack, which is the crate's documented maximum.
 #[test]
 fn statements_at_the_limits_run_and_those_above_are_refused() {
     let mut session = session();

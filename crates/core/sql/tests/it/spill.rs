@@ -1,4 +1,4 @@
-//! A table above the memory limit gives the same rows as in memory.
+//! Tests that a query returns the same rows whether its table fits in memory or spills to disk.
 
 use std::sync::atomic::Ordering;
 
@@ -10,7 +10,7 @@ use crate::world::World;
 
 type Record = (Vec<u8>, Option<String>);
 
-/// The rows, and how often the records were read.
+/// Runs a query, and returns its result rows and the number of passes over the input records.
 fn rows(world: &World, query: &str, records: &[Record], max_bytes: usize) -> (Vec<ResultRow>, usize) {
     let Ok(Planned::Select(select)) = world.plan(query) else { panic!("{query}") };
     let mut run = Run::new(&select, &world.host, max_bytes).expect("it compiles");
@@ -82,7 +82,7 @@ fn a_limit_keeps_the_smallest_keys_and_reads_again_if_they_are_deleted() {
         (0..400).map(|n| (key(n * 7 % 200), Some(format!(r#"{{"v":{n}}}"#)))).collect();
     assert_eq!(rows(&world, query, &records, 20_000), rows(&world, query, &records, usize::MAX));
     assert_eq!(world.registry.spill_files.load(Ordering::Relaxed), 0);
-    // As the smallest keys are deleted, more of the result has to come from the second pass over the table.
+    // Delete the smallest keys one by one, so that the rows kept for LIMIT run out and the query must read the table a second time.
     for deleted in 0..40 {
         records.push((key(deleted), None));
         let (expected, _) = rows(&world, query, &records, usize::MAX);

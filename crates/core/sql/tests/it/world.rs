@@ -162,7 +162,7 @@ impl World {
                 for (subject, schema) in &schemas {
                     self.registry.add(subject, None, schema).map_err(Error::new)?;
                 }
-                // Every query runs from its stored form.
+                // Round-trip the command through JSON, so that every test query runs from its persisted form.
                 self.apply(&serde_json::to_string(&command).expect("a command is JSON"))?;
                 self.topics.retain(|name, _| Some(name) != delete_topic.as_ref());
                 Ok(Outcome::Message(message))
@@ -188,7 +188,7 @@ impl World {
         Ok(())
     }
 
-    /// Appends a record, and everything that the queries make of it.
+    /// Appends a record to a topic, runs the persistent queries on it, and appends their output in turn.
     pub fn produce(&mut self, topic: &str, record: RawRecord) -> Result<(), Error> {
         let mut waiting = VecDeque::from([(topic.to_owned(), record)]);
         while let Some((topic, record)) = waiting.pop_front() {

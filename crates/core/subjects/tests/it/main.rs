@@ -1,4 +1,4 @@
-//! The registry as a machine over its log. The recordings of Confluent's registry are replayed in `headwater-registry`.
+//! Tests of the registry state machine and its log. Recorded responses of Confluent's registry are replayed in `headwater-registry`.
 
 #![allow(clippy::unwrap_used)]
 

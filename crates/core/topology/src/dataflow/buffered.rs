@@ -1,5 +1,5 @@
-//! A record that waits in a suppression or a stream-table join, and its value in their changelogs:
-//! timestamp, offset, topic, partition, headers; the prior, old and new values; the time by which it is buffered.
+//! Records buffered by a suppression or a stream-table join. Their changelog value contains the timestamp, offset, topic, partition and
+//! headers; the prior, old and new values; and the buffer time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use crate::store::StoreSpec;
 const SAME_AS_PRIOR: [u8; 4] = (-2_i32).to_be_bytes();
 
 pub(crate) struct Buffered {
-    /// The row before the first update that is held back.
+    /// The key's serialized value before its first suppressed update.
     pub prior: Option<Vec<u8>>,
     old: Option<Vec<u8>>,
     pub new: Option<Vec<u8>>,

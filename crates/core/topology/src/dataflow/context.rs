@@ -26,8 +26,8 @@ pub struct Environment<'a> {
 pub(crate) struct AlignmentBuffer {
     pub earliest: i64,
     pub latest: i64,
-    /// The join side and sequence number of the first buffered record. A scan that starts there skips the tombstones of a store on
-    /// disk.
+    /// The join side and sequence number of the first buffered record. Scans start there, so that an on-disk store need not step over the
+    /// tombstones of already removed records.
     pub first: (u8, i64),
     pub last_sequence: i64,
 }
@@ -36,13 +36,13 @@ pub(crate) struct AlignmentBuffer {
 pub(crate) struct NodeState {
     /// The largest timestamp that the node has seen, or its watermark.
     pub stream_time: i64,
-    /// The wall-clock time before which closed windows are not looked for.
+    /// The earliest wall-clock time of the next scan for closed windows.
     pub next_emit_ms: i64,
     /// Whether the operator must look for closed windows before the next commit.
     pub has_deferred_output: bool,
     /// The buffered records, if the operator aligns the inputs of a join by time.
     pub held: Option<AlignmentBuffer>,
-    /// For a join whose records wait in a store: the timestamp that decides when or where the next scan starts.
+    /// For a join that buffers records in a state store: the timestamp that determines when, or from where, that store is next scanned.
     pub scan_time: Option<i64>,
     pub buffer: SuppressBuffer,
     pub processor: Option<Box<dyn AnyProcessor>>,
@@ -63,7 +63,7 @@ impl Default for NodeState {
     }
 }
 
-/// All mutable state of a task but its inputs.
+/// A stream task's mutable state, excluding its inputs: stream time, operator state, state stores, output and punctuation schedules.
 #[derive(Default)]
 pub(crate) struct TaskState {
     pub partition: i32,
@@ -85,7 +85,7 @@ pub(crate) struct TaskState {
     pub unusable: Option<Vec<UnusableRecord>>,
     /// The source position of the input record that is being processed.
     pub current: Option<Provenance>,
-    /// Set if watermarks close the windows, and not the timestamps of records.
+    /// The task's current watermark. `Some` only if windows are closed by watermarks instead of by record timestamps.
     pub watermark: Option<i64>,
     /// Whether join inputs are buffered for time alignment. Set only if the runtime will release the buffered records.
     pub aligns: bool,
@@ -113,7 +113,7 @@ impl Context<'_> {
         node.operator.process(self, node, record)
     }
 
-    /// As [`Context::forward`], for a record that enters the task.
+    /// Forwards a task's input record like [`Context::forward`], and tracks its source position while it is processed.
     pub fn forward_from(&mut self, provenance: Provenance, node: &Node, record: AnyRecord) -> Result<()> {
         self.task.current = Some(provenance);
         let result = self.forward(node, record);
@@ -141,7 +141,7 @@ impl Context<'_> {
         UnusableRecord { cause, record }
     }
 
-    /// Reports the source record of `record`, once even if it is in several windows.
+    /// Reports the input record from which `record` derives as unusable, only once even if it falls into several windows.
     pub fn report(&mut self, record: &AnyRecord, cause: Cause, reason: impl FnOnce() -> String) {
         let Some(reported) = &self.task.unusable else { return };
         let new = self.describe(record, cause, reason());
@@ -156,14 +156,15 @@ impl Context<'_> {
         self.report(record, Cause::Late, || format!("It is {delay_ms} ms late, and its window has closed."));
     }
 
-    /// The result of an accumulator. A [`Refusal`] is reported, and leaves the aggregate unchanged.
+    /// Returns an accumulator's new aggregate. If the accumulator rejected the record with a [`Refusal`], reports the record and returns
+    /// the unchanged aggregate.
     pub fn skip_refusal(&mut self, record: &AnyRecord, result: Option<Value>) -> Option<Value> {
         let Some(refusal) = Refusal::of(&result) else { return result };
         self.report(record, refusal.cause, || refusal.reason.clone());
         refusal.aggregate.clone()
     }
 
-    /// The result of an accumulator whose [`Refusal`] fails the task.
+    /// Returns an accumulator's new aggregate, or an error that fails the task if the accumulator returned a [`Refusal`].
     pub fn fail_on_refusal(&self, record: &AnyRecord, result: Option<Value>) -> Result<Option<Value>> {
         match Refusal::of(&result) {
             Some(it) => Err(Error::Processor(self.describe(record, it.cause, it.reason.clone()).to_string())),
@@ -181,7 +182,7 @@ impl Context<'_> {
         &mut self.task.nodes[node.0]
     }
 
-    /// Advances a node's stream time, unless watermarks do, and returns it.
+    /// Returns an operator's stream time, after advancing it to `timestamp` unless the task uses watermarks.
     pub fn observe(&mut self, node: NodeId, timestamp: i64) -> i64 {
         let state = &mut self.task.nodes[node.0];
         if self.task.watermark.is_none() {
@@ -190,7 +191,8 @@ impl Context<'_> {
         state.stream_time
     }
 
-    /// As [`Context::observe`], but returns the time that decides whether the record is late for a window.
+    /// Advances a node's stream time like [`Context::observe`], and returns the time that decides whether the record is late for a
+    /// window.
     pub fn observe_windowed(&mut self, node: NodeId, record: &AnyRecord) -> i64 {
         let source = self.task.current.as_ref().filter(|_| self.plan.uses_watermarks);
         let time = source.map_or(record.timestamp, |it| it.time.max(record.timestamp));
@@ -226,7 +228,7 @@ impl Context<'_> {
         result
     }
 
-    /// The row of a table. Only a versioned table takes the time into account.
+    /// Looks up a key in a table. Only a versioned table uses the timestamp `as_of`.
     pub fn lookup(&mut self, table: NodeId, key: &Value, as_of: i64) -> Result<Option<Row>> {
         let table = self.plan.node(table);
         let Some(store) = table.store else { return table.operator.lookup(self, table, key, as_of) };
@@ -253,12 +255,12 @@ impl Context<'_> {
         })
     }
 
-    /// Whether an update of a table that has a store must carry the old row. A cache keeps that itself.
+    /// Whether the caller must supply the old row when it updates a materialized table. A record cache tracks the old row itself.
     pub fn needs_old(&mut self, table: &Node) -> bool {
         table.send_old && !self.store(table.table_store()).is_cached()
     }
 
-    /// Stores an update of a table, and forwards it unless the cache or the closing of its window will.
+    /// Writes a table update to its store and forwards it, unless it will be emitted later by a cache flush or when its window closes.
     ///
     /// If `window` is given, the record's key does not include the window.
     pub fn update(
@@ -286,7 +288,7 @@ impl Context<'_> {
         self.forward(table, record)
     }
 
-    /// Writes serialized parts to a topic, with the timestamp and headers of `like`.
+    /// Writes a serialized key and value to a topic, with the timestamp and headers of the record `like`.
     pub fn send(&mut self, topic: TopicId, route: Route, key: Option<&[u8]>, value: &[u8], like: &AnyRecord) {
         let output = &mut self.task.output;
         let (key, value) = (key.map(|key| output.copy(key)), Some(output.copy(value)));

@@ -25,7 +25,7 @@ use crate::error::Result;
 use crate::id::{NodeId, StoreId};
 use crate::record::{AnyRecord, Row, TopicId, Value};
 
-/// A user function of a record.
+/// A user-supplied function that computes a `T` from a record.
 pub type RecordFn<T> = Arc<dyn Fn(&AnyRecord) -> T + Send + Sync>;
 
 /// An operator at its place in the graph.
@@ -40,7 +40,7 @@ pub(crate) struct Node {
     pub writes: Option<TopicId>,
     /// Whether this table's updates carry the old row.
     pub send_old: bool,
-    /// Whether this table is versioned, or derived from one without a store of its own.
+    /// Whether this table has a versioned store, or is an unmaterialized table derived from a versioned one.
     pub versioned: bool,
 }
 
@@ -73,7 +73,8 @@ pub(crate) trait Operator: Send + Sync {
         Ok(())
     }
 
-    /// Emits at most `max_records` of the records that wait for alignment up to a time. Returns whether there were any.
+    /// Emits at most `max_records` of the records that are buffered for timestamp alignment, up to the given time. Returns whether there
+    /// were any.
     fn release(&self, _: &mut Context<'_>, _: &Node, _time: i64, _max_records: usize) -> Result<bool> {
         Ok(false)
     }

@@ -21,7 +21,7 @@ pub(crate) struct Plan {
 
 pub(crate) struct PlannedTopic {
     pub name: String,
-    /// The index in [`Plan::written_topics`].
+    /// The topic's index in [`Plan::written_topics`], if the topology writes to it.
     pub written: Option<usize>,
     /// The topic's formats, for the test driver; `None` unless a user named the topic or it repartitions a stream.
     pub formats: Option<Formats>,
@@ -91,6 +91,7 @@ pub struct WatermarkSpec {
     pub kind: WatermarkKind,
     /// The source topics whose timestamps determine the watermark.
     pub source_topics: Vec<String>,
-    /// The repartition topics that other subtopologies read between the source topics and this one, each after those that feed it.
+    /// The repartition topics on the path from the source topics to this subtopology that other subtopologies consume, in topological
+    /// order.
     pub intermediate_topics: Vec<String>,
 }

@@ -1,4 +1,5 @@
-//! The source record from which a record derives. With watermarks it precedes each value in a repartition topic.
+//! Identifies the source record from which a record derives. If watermarks are enabled, this information is prepended to each value in a
+//! repartition topic.
 //!
 //! The bytes are the partition time (8), topic index (4), partition (4), offset (8) and a flag (1). If the flag is 1, the source
 //! record's timestamp (8), key and value follow, the last two with a length (4). Then comes 0 for a null value, or 1 and the value.
@@ -30,7 +31,8 @@ impl Original {
 }
 
 impl Provenance {
-    /// The source position for a record that a cache, a timer or a watermark emits.
+    /// Derives the event time and source position from the record itself. Used for records emitted by a cache flush, a timer or a
+    /// watermark instead of by an input record.
     pub fn of(record: &AnyRecord) -> Provenance {
         Provenance { time: record.timestamp, origin: record.origin, original: None }
     }

@@ -75,7 +75,8 @@ impl Schedules {
         schedule
     }
 
-    /// Arranges the schedules as if parents had been initialized before their children, as they are in Kafka Streams.
+    /// Orders the scheduled punctuations as if parent processors had been initialized before their children, to match the order in Kafka
+    /// Streams.
     pub fn order_by_node(&mut self) {
         for queue in &mut self.queues {
             queue.rebuild(|entries| entries.sort_by_key(|entry| (entry.node, entry.schedule.0)));

@@ -8,7 +8,8 @@ use crate::id::NodeId;
 use crate::reader::Reader;
 use crate::record::{AnyRecord, TopicId};
 
-/// Takes a record with the default timestamp, and its partition's time; returns its timestamp. A negative one drops the record.
+/// Computes a record's event time from the record, which carries its default timestamp, and its partition's stream time. A negative
+/// result drops the record.
 pub type TimestampExtractor = Arc<dyn Fn(&AnyRecord, i64) -> i64 + Send + Sync>;
 
 /// Returns the timestamp of a source record, or why it is a bad record.
@@ -20,7 +21,7 @@ pub(crate) struct Source {
     pub topic: TopicId,
     pub formats: Formats,
     pub extractor: Option<TimestampExtractor>,
-    /// Whether each value holds the new row, the old row or both.
+    /// Whether the topic's values are encoded table changes, each with the new row, the old row or both.
     pub changes: bool,
     /// Whether each value starts with a [`Provenance`].
     pub has_provenance: bool,
@@ -75,14 +76,14 @@ impl Source {
     }
 }
 
-// The last byte of a regrouped table's value says which rows it holds.
+// In a regrouped table's repartition topic, the last byte of a value says whether it holds the old row, the new row or both.
 pub(crate) const OLD: u8 = 0;
 pub(crate) const NEW: u8 = 1;
 pub(crate) const BOTH: u8 = 2;
 
 type NewAndOld<'a> = (Option<&'a [u8]>, Option<&'a [u8]>);
 
-/// Splits a value that the operator `Regroup` wrote.
+/// Splits a repartition topic value, as written by the `Regroup` operator, into the table row's new and old values.
 fn split_change(value: Option<&[u8]>) -> Result<NewAndOld<'_>, FormatError> {
     let parts = value.and_then(<[u8]>::split_last).and_then(|(flag, rest)| match *flag {
         OLD => Some((None, Some(rest))),

@@ -45,7 +45,7 @@ fn initializer<A: Data>(init: impl Fn() -> A + Send + Sync + 'static) -> Initial
     Arc::new(move || Some(Value::new(init())))
 }
 
-/// An aggregation before its windows and its store are known.
+/// A partially specified aggregation, whose windows and state store are supplied later.
 struct Plan<'a> {
     app: &'a Builder,
     inputs: Vec<(Flow, Accumulator)>,
@@ -104,7 +104,8 @@ impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
         Plan::count(self.0.handle).table(store.into())
     }
 
-    /// Combines the values of each key: `reduce` adds the next value to the first.
+    /// Aggregates the values of each key into a table. `reduce` merges each new value into the aggregate, which starts as the key's first
+    /// value.
     pub fn reduce(
         self,
         store: impl Into<Materialized>,
@@ -135,7 +136,7 @@ impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
         WindowedStream { grouped: self, windows: windows.into(), emit_on_close: false }
     }
 
-    /// Aggregates in sessions.
+    /// Groups each key's records into session windows for aggregation.
     pub fn sessions(self, windows: SessionWindows) -> SessionStream<'a, K, V> {
         SessionStream { grouped: self, windows, emit_on_close: false }
     }
@@ -143,8 +144,8 @@ impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
 
 /// A grouped stream in tumbling, hopping or sliding windows (Java's `TimeWindowedKStream`).
 ///
-/// As in Kafka Streams, a tombstone is dropped by sliding windows. In the others `count` counts it, and `reduce` and `aggregate` emit
-/// the unchanged aggregate.
+/// As in Kafka Streams, sliding windows drop tombstones. With tumbling and hopping windows, `count` counts a tombstone, and `reduce` and
+/// `aggregate` emit the unchanged aggregate.
 pub struct WindowedStream<'a, K, V> {
     grouped: GroupedStream<'a, K, V>,
     windows: Windows,
@@ -158,7 +159,7 @@ impl<'a, K: Data, V: Data> WindowedStream<'a, K, V> {
         WindowedStream { emit_on_close: true, ..self }
     }
 
-    /// As [`GroupedStream::count`], for each window.
+    /// Counts the records of each key and window, like [`GroupedStream::count`].
     pub fn count(self, store: impl Into<Materialized>) -> Table<'a, Windowed<K>, i64> {
         Plan::count(self.grouped.0.handle).windowed(
             store.into(),
@@ -167,7 +168,7 @@ impl<'a, K: Data, V: Data> WindowedStream<'a, K, V> {
         )
     }
 
-    /// As [`GroupedStream::reduce`], for each window.
+    /// Combines the values of each key and window with `reduce`, like [`GroupedStream::reduce`].
     pub fn reduce(
         self,
         store: impl Into<Materialized>,
@@ -180,7 +181,7 @@ impl<'a, K: Data, V: Data> WindowedStream<'a, K, V> {
         )
     }
 
-    /// As [`GroupedStream::aggregate`], for each window.
+    /// Aggregates the values of each key and window, like [`GroupedStream::aggregate`].
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Materialized>,
@@ -199,7 +200,7 @@ impl<'a, K: Data, V: Data> WindowedStream<'a, K, V> {
 
 /// A grouped stream in sessions (Java's `SessionWindowedKStream`). When sessions merge, the table deletes them and adds the new one.
 ///
-/// As in Kafka Streams, a tombstone extends a session; only `count` counts it.
+/// As in Kafka Streams, a record with a null value extends its session, but `count` is the only aggregation that includes it.
 pub struct SessionStream<'a, K, V> {
     grouped: GroupedStream<'a, K, V>,
     windows: SessionWindows,
@@ -213,13 +214,13 @@ impl<'a, K: Data, V: Data> SessionStream<'a, K, V> {
         SessionStream { emit_on_close: true, ..self }
     }
 
-    /// As [`GroupedStream::count`], for each session.
+    /// Counts the records of each key and session, like [`GroupedStream::count`].
     pub fn count(self, store: impl Into<Materialized>) -> Table<'a, Windowed<K>, i64> {
         let windowing = Windowing::Sessions(self.windows, reducer(|sum: &mut i64, count| *sum += count));
         Plan::count(self.grouped.0.handle).windowed(store.into(), windowing, self.emit_on_close)
     }
 
-    /// As [`GroupedStream::reduce`], for each session. `reduce` also merges sessions.
+    /// Combines the values of each key and session, like [`GroupedStream::reduce`]. `reduce` also merges sessions.
     pub fn reduce(
         self,
         store: impl Into<Materialized>,
@@ -230,7 +231,8 @@ impl<'a, K: Data, V: Data> SessionStream<'a, K, V> {
         Plan::reduce(self.grouped.0.handle, reduce).windowed(store.into(), windowing, self.emit_on_close)
     }
 
-    /// As [`GroupedStream::aggregate`], for each session. `merge` adds the aggregate of one session to another.
+    /// Aggregates the values of each key and session, like [`GroupedStream::aggregate`]. `merge` adds the aggregate of one session to
+    /// another.
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Materialized>,

@@ -1,4 +1,5 @@
-//! The typed DSL. Streams and tables are `Copy` handles into a [`Builder`], so no type grows with a chain of calls.
+//! The typed streams DSL. Streams and tables are `Copy` handles into a [`Builder`], so chaining operators does not produce nested generic
+//! types.
 
 mod grouped;
 mod stream;
@@ -38,7 +39,7 @@ struct Draft {
 }
 
 impl Builder {
-    /// The application id is the group id, and the prefix of internal topics.
+    /// Creates an empty topology builder. The application id is used as the group id and as the prefix of internal topics.
     pub fn new(application_id: &str) -> Builder {
         let default_formats = vec![
             AnyFormat::new(Text),
@@ -142,7 +143,7 @@ impl Builder {
         Handle { app: self, index: flows.len() - 1 }
     }
 
-    /// The format of a type: `previous` if that fits, else the default.
+    /// The serialization format for a type: `previous` if it is for that type, otherwise the type's default format.
     fn format_of(&self, type_id: TypeId, previous: Option<AnyFormat>) -> Option<AnyFormat> {
         let defaults = &self.0.borrow().default_formats;
         previous.iter().chain(defaults.iter().rev()).find(|format| format.is_for(type_id)).cloned()
@@ -165,8 +166,8 @@ impl<'a> Handle<'a> {
         self.app.0.borrow().flows[self.index].clone()
     }
 
-    /// The other input of a join or a merge. If it belongs to another builder, which is an error, this input is returned as a
-    /// substitute.
+    /// Returns the dataflow of `other`, the second input of a join or merge. If it belongs to a different builder, which is a build
+    /// error, returns this handle's dataflow as a substitute.
     fn flow_of(self, other: Handle<'_>) -> Flow {
         if self.is_with(other.app) { other.flow() } else { self.flow() }
     }

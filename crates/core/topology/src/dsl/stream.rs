@@ -163,7 +163,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         })
     }
 
-    /// As [`Stream::peek`], at the end of a chain.
+    /// Calls a function for each record. This is the terminal form of [`Stream::peek`].
     pub fn for_each(self, look: impl Fn(Option<&K>, &V) + Send + Sync + 'static) {
         self.peek(look);
     }
@@ -175,7 +175,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         Stream::new(self.handle.then::<K, V>(|graph, flow| graph.merge(flow, &other)))
     }
 
-    /// Splits the stream into `N`. `choose` returns the index for a record, which may be a tombstone; a larger one drops it.
+    /// Splits the stream into `N` branches. `choose` returns the branch index of each record, including tombstones; an out-of-range index
+    /// drops the record.
     pub fn branch<const N: usize>(
         self,
         choose: impl Fn(Option<&K>, Option<&V>) -> usize + Send + Sync + 'static,
@@ -186,7 +187,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         std::array::from_fn(|index| Stream::new(app.handle(branches[index].clone())))
     }
 
-    /// Passes the stream through the topic `APPLICATION-NAME-repartition`, so that equal keys reach the same task.
+    /// Repartitions the stream through the topic `<application id>-<name>-repartition`, so that equal keys reach the same task.
     #[must_use]
     pub fn repartition(self, name: &str) -> Self {
         Stream::new(self.handle.then::<K, V>(|graph, flow| graph.repartition(flow, name, None)))
@@ -198,7 +199,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         Stream::new(self.handle.then::<K, V>(|graph, flow| graph.repartition(flow, name, Some(partitions))))
     }
 
-    /// Groups the records by their keys. If those have changed, the aggregation repartitions under the name of its store.
+    /// Groups the records by key. If an upstream operator changed the keys, the aggregation uses a repartition topic named after its
+    /// store.
     pub fn group_by_key(self) -> GroupedStream<'a, K, V> {
         GroupedStream(self)
     }
@@ -245,7 +247,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.add_processor(true, stores, supplier)
     }
 
-    /// As [`Stream::process`], for a processor that forwards only keys of its own partition, so that no repartitioning follows.
+    /// Runs a processor like [`Stream::process`], without causing a repartition. The processor must forward only keys of its own
+    /// partition.
     pub fn process_values<P: Processor<K, V, Key = K>>(
         self,
         stores: &[&dyn StoreHandle],
@@ -269,7 +272,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
 }
 
 impl<'a, K: Data, V: Data> Stream<'a, K, Option<V>> {
-    /// Turns the value `None` into a tombstone.
+    /// Unwraps a stream of optional values. A `None` value becomes a tombstone.
     pub fn flatten(self) -> Stream<'a, K, V> {
         self.transform(false, |mut record, out| {
             record.value = record.value.and_then(Value::take::<Option<V>>).map(Value::new);

@@ -22,7 +22,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.join_stream(name.into(), other, JoinKind::Inner, within, Option::zip)
     }
 
-    /// As [`Stream::join`]. A record of this stream without a match is emitted alone when its window has closed.
+    /// The left join form of [`Stream::join`]. An unmatched record of this stream is emitted when its window has closed.
     pub fn left_join<V2: Data>(
         self,
         name: impl Into<Materialized>,
@@ -32,7 +32,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.join_stream(name.into(), other, JoinKind::Left, within, |left, right| Some((left?, right)))
     }
 
-    /// As [`Stream::join`]. A record of either stream without a match is emitted alone when its window has closed.
+    /// The outer join form of [`Stream::join`]. An unmatched record of either stream is emitted when its window has closed.
     pub fn outer_join<V2: Data>(
         self,
         name: impl Into<Materialized>,
@@ -62,7 +62,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
 
     /// Joins each record with the row of its key, if there is one; in a versioned table, with the row as of its timestamp.
     ///
-    /// If the keys have changed, [`Stream::repartition`] must come first.
+    /// If an earlier operator has changed the stream's keys, call [`Stream::repartition`] before joining it with a table.
     pub fn join_table<T: Data, R: Data>(
         self,
         table: Table<'a, K, T>,
@@ -71,7 +71,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.lookup(table, JoinKind::Inner, None, inner(join))
     }
 
-    /// As [`Stream::join_table`], and also for records without a row.
+    /// The left join form of [`Stream::join_table`]: it also emits records that have no matching table row.
     pub fn left_join_table<T: Data, R: Data>(
         self,
         table: Table<'a, K, T>,
@@ -80,7 +80,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.lookup(table, JoinKind::Left, None, left(join))
     }
 
-    /// As [`Stream::join_table`] with a versioned table. Each record first waits `grace` of stream time for late updates of the table.
+    /// Joins the stream with a versioned table, like [`Stream::join_table`]. Each record is first buffered for `grace` of stream time, to
+    /// allow for late table updates.
     pub fn join_table_with_grace<T: Data, R: Data>(
         self,
         name: impl Into<Materialized>,
@@ -91,7 +92,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.lookup(table, JoinKind::Inner, Some((name.into(), grace)), inner(join))
     }
 
-    /// As [`Stream::join_table_with_grace`], and also for records without a row.
+    /// The left join form of [`Stream::join_table_with_grace`]: it also emits records that have no matching table row.
     pub fn left_join_table_with_grace<T: Data, R: Data>(
         self,
         name: impl Into<Materialized>,
@@ -126,7 +127,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.lookup_global(table, JoinKind::Inner, select, inner(join))
     }
 
-    /// As [`Stream::join_global`], and also for records without a row.
+    /// The left join form of [`Stream::join_global`]: it also emits records that have no matching row in the global table.
     pub fn left_join_global<G: Data, T: Data, R: Data>(
         self,
         table: GlobalTable<'a, G, T>,

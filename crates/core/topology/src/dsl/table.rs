@@ -13,8 +13,8 @@ use crate::store::Materialized;
 
 /// A table with keys `K` and values `V`, and the stream of its updates (Java's `KTable`).
 ///
-/// Functions may run more than once for a row, so they must be pure. Tables from a topic or an aggregation have a store; the rows of
-/// other tables are computed when needed, unless [`Table::materialize`] stores them.
+/// Functions passed to table operators may run more than once per row, so they must be pure. A table read from a topic or built by an
+/// aggregation has a state store; other tables compute their rows on demand, unless [`Table::materialize`] stores them.
 pub struct Table<'a, K, V> {
     pub(super) handle: Handle<'a>,
     types: PhantomData<(K, V)>,
@@ -127,7 +127,7 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         self.join_by_key(other, JoinKind::Inner, joiner(move |left, right| Some(join(left?, right?))))
     }
 
-    /// As [`Table::join`], and also for rows that only this table has.
+    /// The left join form of [`Table::join`]: the result includes keys that only this table has.
     pub fn left_join<V2: Data, R: Data>(
         self,
         other: Table<'a, K, V2>,
@@ -136,7 +136,7 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         self.join_by_key(other, JoinKind::Left, joiner(move |left, right| Some(join(left?, right))))
     }
 
-    /// As [`Table::join`], and also for rows that only one of the tables has.
+    /// The outer join form of [`Table::join`]: the result includes keys that only one of the tables has.
     pub fn outer_join<V2: Data, R: Data>(
         self,
         other: Table<'a, K, V2>,
@@ -170,7 +170,7 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         self.join_by_foreign_key(name.into(), other, JoinKind::Inner, select, joiner)
     }
 
-    /// As [`Table::foreign_key_join`], and also for rows without a foreign key or without a match.
+    /// The left join form of [`Table::foreign_key_join`]: the result includes rows without a foreign key or without a match.
     pub fn foreign_key_left_join<K2: Data, V2: Data, R: Data>(
         self,
         name: impl Into<Materialized>,

@@ -28,7 +28,8 @@ impl<K: Data, V: Data> Topic<K, V> {
         Topic(AnyTopic { name: name.to_owned(), ..self.0.clone() }, PhantomData)
     }
 
-    /// For reading: takes each record's timestamp from its value. A tombstone keeps its own. A negative one drops the record.
+    /// Sets a timestamp extractor that reads each consumed record's value. A tombstone keeps its record timestamp. A negative timestamp
+    /// drops the record.
     #[must_use]
     pub fn timestamps(self, extract: impl Fn(&V) -> i64 + Send + Sync + 'static) -> Self {
         self.timestamp_extractor(move |_, value, own, _| value.map_or(own, &extract))

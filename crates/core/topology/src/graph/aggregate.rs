@@ -27,7 +27,7 @@ pub enum Windowing {
 pub struct Aggregation {
     /// Each stream, and the function that adds its records. A stream whose keys have changed is repartitioned under the store's name.
     ///
-    /// Tumbling, hopping and session windows also pass tombstones to the function; the other aggregations drop them.
+    /// Aggregations with tumbling, hopping or session windows pass tombstones to the accumulator function; all others drop them.
     pub inputs: Vec<(Flow, Accumulator)>,
     /// Creates the initial aggregate of a key.
     pub init: Initializer,
@@ -35,7 +35,7 @@ pub struct Aggregation {
     pub format: Option<AnyFormat>,
     /// The store of the resulting table.
     pub store: Materialized,
-    /// With windows, the table's keys are `Windowed`.
+    /// The aggregation's windows, if any. The result table's keys are then `Windowed`.
     pub windows: Option<(Windowing, WindowedKeys)>,
     /// Whether each window is emitted only once, when it has closed.
     pub emit_on_close: bool,

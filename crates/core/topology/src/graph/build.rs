@@ -100,7 +100,8 @@ impl Graph {
         if !is_legal(&self.application_id) {
             mistakes.push(format!("\"{}\" is not a valid application id. {RULE}", self.application_id));
         }
-        // An invalid name reported above would be reported again for the topic names derived from it.
+        // Validate topic names only if there are no errors yet. Otherwise an invalid name would be reported again for each topic name
+        // derived from it.
         let real =
             topics.iter().zip(&self.topics).filter(|(_, draft)| !matches!(draft.kind, TopicKind::Subject(_)));
         let changelogs = self.stores.iter().filter_map(|store| store.spec.changelog.as_ref());
@@ -187,7 +188,7 @@ impl Graph {
         self.mistake(sentence.to_owned());
     }
 
-    /// A repartitioning drops records without a key, unless a left or outer join can be reached from it.
+    /// Configures each repartition sink to drop records with a null key, unless a left or outer join is downstream.
     fn resolve_null_keys(&mut self) {
         let mut reaches = vec![false; self.nodes.len()];
         self.need_null_keys.iter().for_each(|join| reaches[join.0] = true);

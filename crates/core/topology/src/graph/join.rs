@@ -42,7 +42,7 @@ impl Graph {
         let layout = Layout::Segmented(Segmented { shape, retention_ms, indexed: false });
         let mut window_store = |suffix: &str, formats| {
             let mut options = options.internal(suffix);
-            // Each key in the changelogs of a join's window stores is unique, so there is nothing to compact.
+            // Disable compaction for the changelogs of a join's window stores, because each of their keys is unique.
             options.changelog_configs.insert("cleanup.policy".to_owned(), "delete".to_owned());
             self.add_internal_store(options, layout, formats)
         };

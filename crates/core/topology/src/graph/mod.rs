@@ -76,7 +76,7 @@ pub struct Flow {
     node: NodeId,
     /// Whether the keys may have changed, so that the records are no longer partitioned by key.
     key_changed: bool,
-    /// For a windowed table: its keys, and how long after its end a window closes.
+    /// For a windowed table: the conversions of its windowed keys, and the delay between a window's end and its closing.
     windows: Option<(WindowedKeys, i64)>,
 }
 
@@ -97,7 +97,8 @@ impl Flow {
     }
 }
 
-/// Where a table without a store gets its rows and old values from.
+/// Whether a graph node is a stream or a table, and the parent tables from which a table without a store computes its rows and old
+/// values.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
     Stream,
@@ -114,7 +115,7 @@ enum TopicKind {
     Repartition {
         partitions: Option<i32>,
     },
-    /// A pseudo topic whose name is only passed to serializers: another topic's name with a suffix.
+    /// Not a real topic: only a name that is passed to serializers, formed from the given topic's name and a suffix.
     Subject(TopicId),
 }
 
@@ -143,15 +144,16 @@ pub struct Graph {
     global_stores: Vec<StoreSpec>,
     /// The sinks of repartition topics. They are installed in their nodes once it is known whether they may drop null keys.
     repartition_sinks: Vec<(NodeId, Sink)>,
-    /// The left and outer joins of streams, which need records with null keys.
+    /// The left and outer stream join nodes. They need records with null keys, so upstream repartitioning must not drop those.
     need_null_keys: Vec<NodeId>,
     /// Tables whose updates must carry the old row.
     need_old: Vec<NodeId>,
     /// Tables whose updates should carry the old row if that takes no additional store.
     want_old: Vec<NodeId>,
-    /// A node, and a table in which it looks up rows.
+    /// Pairs of an operator node and a table node in which that operator looks up rows.
     lookups: Vec<(NodeId, NodeId)>,
-    /// Requirements on tables: a minimum history retention, or with `None` no versioning; and the error message for a violation.
+    /// The versioning requirements to check when the topology is built: a table, its minimum history retention (`None` if it must not be
+    /// versioned), and the error message.
     versioning: Vec<(NodeId, Option<i64>, String)>,
     copartitioned: Vec<(NodeId, NodeId)>,
     renames: BTreeMap<String, String>,
@@ -161,7 +163,7 @@ pub struct Graph {
 }
 
 impl Graph {
-    /// The application id is the group id, and the prefix of internal topics.
+    /// Creates an empty graph. The application id is used as the group id and as the prefix of internal topics.
     pub fn new(application_id: &str) -> Graph {
         Graph { application_id: application_id.to_owned(), ..Graph::default() }
     }
@@ -171,8 +173,8 @@ impl Graph {
         self.renames.insert(name.to_owned(), new_name.to_owned());
     }
 
-    /// Fixes the partition count of the repartition topics that have none and are not joined with a user's topic. Otherwise it
-    /// follows the source topics, and the application fails when they get more partitions.
+    /// Sets the partition count of repartition topics that have no explicit count and are not joined with a user's topic. By default the
+    /// count follows the source topics, and the application fails when they get more partitions.
     pub fn default_partitions(&mut self, count: i32) {
         self.default_partitions = Some(count);
     }

@@ -31,7 +31,7 @@ impl Sets {
         self.0[a.max(b)] = a.min(b);
     }
 
-    /// The members of each set, both in ascending order.
+    /// Lists the members of each disjoint set of this union-find structure. Sets and members are in ascending order.
     fn groups(mut self) -> Vec<Vec<usize>> {
         let mut groups = BTreeMap::<usize, Vec<usize>>::new();
         (0..self.0.len()).for_each(|member| groups.entry(self.find(member)).or_default().push(member));
@@ -40,7 +40,7 @@ impl Sets {
 }
 
 impl Graph {
-    /// Nodes are in one subtopology if records pass between them or they share a store.
+    /// Splits the graph into subtopologies. Nodes are in the same subtopology if records pass between them or they share a store.
     pub(super) fn subtopologies(&mut self, topics: &[PlannedTopic]) -> Vec<Subtopology> {
         let mut connected = Sets::new(self.nodes.len());
         let mut users = BTreeMap::new();
@@ -98,7 +98,7 @@ impl Graph {
 
     /// The names of the topics that feed both sides of a join. Overlapping groups are merged.
     fn copartitioned_sources(&mut self, topics: &[PlannedTopic]) -> Vec<Vec<String>> {
-        // A parent always precedes its children.
+        // Collect each node's upstream sources in one pass, which works because parents precede their children.
         let mut upstream = vec![Vec::new(); self.nodes.len()];
         self.sources.iter().enumerate().for_each(|(index, source)| upstream[source.node.0].push(index));
         for node in &self.nodes {

@@ -57,7 +57,8 @@ impl Graph {
         self.nodes[node.0].writes = Some(id);
     }
 
-    /// Writes each record to the topic that `choose` names, with the formats and the partitioner of `like`.
+    /// Writes each record to the topic that `choose` returns for it, with the serialization formats and partitioner of the template topic
+    /// `like`.
     pub fn dynamic_sink(&mut self, flow: &Flow, like: &AnyTopic, choose: RecordFn<String>) {
         self.add("sink", Role::Stream, &[flow.node], user_sink(SinkTopic::Dynamic(choose), like));
     }
@@ -85,7 +86,7 @@ impl Graph {
         (0..count).map(|_| stream.at(self.add("branch", Role::Stream, &[node], PassThrough))).collect()
     }
 
-    /// Passes a stream through the topic `APPLICATION-NAME-repartition`, so that equal keys reach the same task.
+    /// Repartitions a stream through the topic `<application id>-<name>-repartition`, so that equal keys reach the same task.
     pub fn repartition(&mut self, stream: &Flow, name: &str, partitions: Option<i32>) -> Flow {
         if partitions.is_some_and(|count| count < 1) {
             self.mistake(format!("The repartitioning \"{name}\" needs at least one partition."));

@@ -18,7 +18,7 @@ impl Graph {
         table
     }
 
-    /// Has the rows of [`Graph::to_table`] followed by [`Graph::filter_table`], but never stores the other rows.
+    /// Equivalent to [`Graph::to_table`] followed by [`Graph::filter_table`], but never stores the rows that are filtered out.
     pub fn to_filtered_table(&mut self, stream: &Flow, options: Materialized, keep: RowFn<bool>) -> Flow {
         let stream = self.repartition_if_needed(stream, &options.name);
         let table = stream.at(self.add("table", Role::Root, &[stream.node], FilteredTableSource(keep)));

@@ -11,8 +11,8 @@ use crate::record::TopicId;
 use crate::store::{Layout, Materialized};
 
 impl Graph {
-    /// Decides in a record's source partition whether it is late, and closes windows after a repartition only when all source
-    /// partitions have passed them. The repartition topics then have a format that Kafka Streams cannot read.
+    /// Enables event-time watermarks: a record's lateness is judged in its source partition, and a window after a repartition closes only
+    /// when all source partitions have passed its end. Repartition topics then use a format that Kafka Streams cannot read.
     pub fn use_watermarks(&mut self) {
         self.uses_watermarks = true;
     }
@@ -20,7 +20,7 @@ impl Graph {
     /// Orders the two inputs of a join by their source partitions' time; on a tie, the first input goes first. With `first_is_table`,
     /// the first input updates a table and the second only looks up its rows.
     ///
-    /// It adds nothing without watermarks, or if neither stream was repartitioned.
+    /// The streams are returned unchanged if watermarks are disabled, or if neither stream was repartitioned.
     pub fn align(&mut self, streams: [&Flow; 2], first_is_table: bool, store: Materialized) -> [Flow; 2] {
         let is_direct =
             streams.map(|it| self.upstream_topics([it.node]).iter().all(|topic| self.is_user_topic(*topic)));
@@ -49,7 +49,8 @@ impl Graph {
     fn upstream_topics(&self, nodes: impl IntoIterator<Item = NodeId>) -> BTreeSet<TopicId> {
         let mut reached: BTreeSet<NodeId> = nodes.into_iter().collect();
         let mut topics = BTreeSet::new();
-        // A node precedes its children, and the readers of the repartition topic that it writes.
+        // One reverse pass finds all upstream nodes, because a node precedes its children and the readers of the repartition topic that
+        // it writes.
         for node in self.nodes.iter().rev() {
             let feeds =
                 node.writes.is_some_and(|topic| !self.is_user_topic(topic) && topics.contains(&topic));

@@ -19,7 +19,7 @@ pub(crate) struct Aggregator {
 }
 
 impl Aggregator {
-    /// Runs `work` with the table node and the serialized key, or drops a record without a key.
+    /// Serializes the record's key, and calls `work` with it and the aggregation's result table node. Drops a record without a key.
     pub fn with_key(
         &self,
         cx: &mut Context<'_>,
@@ -34,7 +34,7 @@ impl Aggregator {
         })
     }
 
-    /// Adds a record to a row, or to the initial aggregate, and updates the table.
+    /// Adds a record to its key's current aggregate in `row`, or to the initial value if there is none, and updates the result table.
     pub fn add_to(
         &self,
         cx: &mut Context<'_>,
@@ -51,7 +51,8 @@ impl Aggregator {
         cx.update(table, key, window, AnyRecord { timestamp, old, ..record.with(record.key.clone(), value) })
     }
 
-    /// Calls [`Aggregator::emit_closed`], unless the next commit or watermark will.
+    /// Emits the results of closed windows after a record ([`Aggregator::emit_closed`]), unless that is left to the next commit or
+    /// watermark.
     pub fn after_record(
         &self,
         cx: &mut Context<'_>,
@@ -68,7 +69,7 @@ impl Aggregator {
 
     /// With emit-on-close, emits the windows whose time (start, or end of a session) is at most `close_time - lag_ms`.
     ///
-    /// The last close time is committed with the offsets, under the store's name.
+    /// The time up to which closed windows were emitted is stored in the committed offset metadata, keyed by the store's name.
     pub fn emit_closed(
         &self,
         cx: &mut Context<'_>,
@@ -91,7 +92,8 @@ impl Aggregator {
             let timestamp =
                 if spec.has_sessions() { spec.segmented().time(key.stored()) } else { row.timestamp };
             let result = record.with(Some(spec.table_key(key.stored())?), Some(row.value));
-            // A window's final result must not be attributed to the input record that closed the window.
+            // Clear the current input record while forwarding, so that a window's final result is not attributed to the record that
+            // closed the window.
             let current = cx.task.current.take();
             cx.forward(table, AnyRecord { timestamp, ..result })?;
             cx.task.current = current;

@@ -1,8 +1,10 @@
-//! Restores the order in which one task would have read two streams from their source partitions.
+//! Reorders the records of two repartitioned streams into the order in which a single task would have read them from their source
+//! partitions.
 //!
-//! Records wait in a store until a watermark releases them. Its key is the source partition's time (8), the side (1) and a sequence
-//! number (8). That time never decreases, so each partition's records keep their order. Its value is the timestamp (8), the key, the
-//! number of headers (4), their names and values, and then the bytes of a repartition topic's value.
+//! Records are buffered in a state store until a watermark releases them. The store key is the source partition's time (8 bytes), the
+//! join side (1) and a sequence number (8). Partition time never decreases, so each partition's records keep their order. The store value
+//! is the timestamp (8 bytes), the record key, the header count (4), the header names and values, and then the value as encoded for a
+//! repartition topic.
 
 use std::sync::Arc;
 
@@ -37,8 +39,8 @@ pub(crate) struct Align {
     /// The operator nodes of the two join sides. The first keeps the [`AlignmentBuffer`] state of both.
     pub nodes: [NodeId; 2],
     pub formats: [Formats; 2],
-    /// Whether the first side updates a table and was not repartitioned. The task has then already read the table's records up to the
-    /// time of a stream record, so that record is buffered only if some of them still are.
+    /// Whether the first join side updates a table and was not repartitioned. The task has then already read the table's records up to a
+    /// stream record's time, so it buffers the stream record only while some of those table records are buffered.
     pub first_is_direct_table: bool,
 }
 

@@ -43,7 +43,8 @@ pub(crate) struct ForeignKeyJoin {
     pub store: StoreId,
     pub registrations: TopicId,
     pub responses: TopicId,
-    /// The topic names under which a registry knows the primary key, the foreign key and the hashed row.
+    /// The topic names passed to the serializers of the primary key, the foreign key and the left row (serialized for its hash). They
+    /// determine the schema registry subjects.
     pub subjects: [TopicId; 3],
 }
 

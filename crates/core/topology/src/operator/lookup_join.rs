@@ -8,7 +8,7 @@ use crate::id::{NodeId, StoreId};
 use crate::record::{AnyRecord, Headers, Value};
 use crate::store::{Layout, StoreKey};
 
-/// Emits the result for a record and the row that was found for it.
+/// Emits the join result for a stream record and its matching table row, if any.
 fn emit(
     cx: &mut Context<'_>,
     node: &Node,
@@ -90,7 +90,8 @@ impl StreamTableJoin {
     }
 }
 
-/// Stores a record under a zero byte, its timestamp, its key and a sequence number.
+/// Buffers a stream record for the join's grace period. Its store key is a zero byte, the timestamp, the record key and a sequence
+/// number.
 fn buffer(cx: &mut Context<'_>, store: StoreId, record: &AnyRecord) -> Result<()> {
     let (plan, now_ms) = (cx.plan, cx.env.now_ms);
     let (state, output) = cx.store_and_output(store);
@@ -103,7 +104,7 @@ fn buffer(cx: &mut Context<'_>, store: StoreId, record: &AnyRecord) -> Result<()
 }
 
 pub(crate) struct GlobalJoin {
-    /// An index into the global stores.
+    /// The index of the joined table's store among the global stores.
     pub table: usize,
     pub kind: JoinKind,
     pub select: RecordFn<Option<Value>>,

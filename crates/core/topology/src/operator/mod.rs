@@ -79,5 +79,5 @@ impl Side {
     }
 }
 
-/// The `as_of` of a lookup that wants the present row.
+/// The `as_of` timestamp with which a table lookup returns the latest version of a row.
 pub(crate) const LATEST: i64 = i64::MAX;

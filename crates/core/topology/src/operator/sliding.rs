@@ -65,7 +65,8 @@ struct Step<'a> {
 }
 
 impl Step<'_> {
-    /// Walks the stored windows from the latest to the first one that ends before the record.
+    /// Adds the record to its sliding windows, visiting the stored windows from the latest back to the first one that ends before the
+    /// record.
     fn regular(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
         let time = self.record.timestamp;
         let (mut latest_containing, mut before, mut has_left, mut previous_time) = (None, None, false, None);
@@ -85,7 +86,8 @@ impl Step<'_> {
             } else if row.timestamp < time {
                 (has_left, previous_time) = (true, Some(row.timestamp));
             } else {
-                // An earlier record with the same timestamp has already created this record's sliding windows.
+                // Create no windows: an earlier record with the same timestamp has already created the sliding windows that this one
+                // needs.
                 return Ok(());
             }
         }
@@ -105,7 +107,8 @@ impl Step<'_> {
         }
     }
 
-    /// A left window cannot start before 1970, so all records before `size_ms` share the one that starts at 0.
+    /// Handles a record whose timestamp is below `size_ms`. A window cannot start before 1970, so all such records share the window that
+    /// starts at 0.
     fn early(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
         let time = self.record.timestamp;
         let row_at = |start| stored.iter().find(|(window, _)| window.start == start).map(|(_, row)| row);
@@ -132,7 +135,8 @@ impl Step<'_> {
         self.aggregator.add_to(cx, self.key, Some(window), self.record, row)
     }
 
-    /// Stores the record's right window as a copy of `row`, if that has a later record.
+    /// Creates the sliding window that starts just after the current record, as a copy of the aggregate `row`, if `row` includes a later
+    /// record.
     fn create_right(&mut self, cx: &mut Context<'_>, row: &Row) -> Result<()> {
         if row.timestamp <= self.record.timestamp {
             return Ok(());

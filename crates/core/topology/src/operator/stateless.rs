@@ -16,7 +16,7 @@ pub(crate) struct Sink {
     pub topic: SinkTopic,
     pub formats: Formats,
     pub partitioner: Option<RecordFn<u32>>,
-    /// The bytes at the end of a key that its partition does not depend on.
+    /// The number of trailing key bytes that are ignored when choosing the partition.
     pub key_suffix: usize,
     /// Whether to drop records with a null key. Set for a repartition topic unless a join downstream needs them.
     pub drop_null_keys: bool,
@@ -77,7 +77,7 @@ impl Operator for PassThrough {
     }
 }
 
-/// Takes the results of a stateless operator.
+/// Forwards a stateless operator's output records downstream.
 pub struct Emitter<'a, 'b> {
     cx: &'a mut Context<'b>,
     node: &'a Node,

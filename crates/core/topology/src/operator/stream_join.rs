@@ -16,7 +16,7 @@ use crate::record::{AnyRecord, Headers};
 use crate::store::{Layout, StoreKey};
 use crate::window::Within;
 
-/// The first byte of a list whose items each have a length.
+/// The first byte of a serialized list, which indicates that each item has a length prefix.
 const VARIABLE_SIZE: u8 = 1;
 
 pub(crate) struct StreamJoin {
@@ -88,7 +88,7 @@ impl StreamJoin {
         self.stores[usize::from(side == Side::Right)]
     }
 
-    /// How much earlier and later than a record of this side its matches can be.
+    /// The join window for a record from `side`: how many milliseconds earlier and later a matching record of the other stream may be.
     fn reach(&self, side: Side) -> (i64, i64) {
         let Within { before_ms, after_ms, .. } = self.within;
         if side == Side::Left { (before_ms, after_ms) } else { (after_ms, before_ms) }
@@ -228,7 +228,8 @@ impl StreamJoin {
         closed: Vec<(Vec<u8>, Vec<u8>)>,
         record: &AnyRecord,
     ) -> Result<()> {
-        // Unmatched join results must not be attributed to the input record that closed their window.
+        // Clear the task's current input record while emitting unmatched join results, so that they are not attributed to the record that
+        // merely closed their window.
         let current = cx.task.current.take();
         for (stored_key, list) in closed {
             let (timestamp, side, key) = split_unmatched_key(&stored_key)?;

@@ -1,6 +1,7 @@
 //! Holds back the updates of a table and emits only the last one of each key.
 //!
-//! The buffer is in memory. At each commit its changes go to the store and the changelog, from which a new task fills it.
+//! The suppression buffer is held in memory. At each commit its changes are written to the state store and the changelog, from which a
+//! new task restores it.
 
 use std::time::Duration;
 
@@ -107,7 +108,8 @@ impl Operator for Suppress {
             }
             let (_, key) = buffer.by_time.first().expect("a buffer that is due or full has entries");
             let (_, update) = &buffer.entries[key];
-            // Nothing has been emitted for a window before it closes, so there is nothing to delete.
+            // Skip the tombstone of a window that was suppressed until it closed: no result was emitted for it, so there is nothing to
+            // delete.
             if update.new.is_some() || self.window_end.is_none() {
                 let record = update.to_record(spec, key)?;
                 cx.forward(node, record)?;

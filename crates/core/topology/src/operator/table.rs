@@ -22,7 +22,8 @@ impl Operator for TableSource {
     }
 }
 
-/// Turns a stream into a table of the rows that satisfy a condition. Any other row deletes its key, if the table has it.
+/// Converts a stream to a table of the rows that satisfy a condition. A row that fails the condition deletes its key's existing row, if
+/// any.
 pub(crate) struct FilteredTableSource(pub RowFn<bool>);
 
 impl Operator for FilteredTableSource {
@@ -61,7 +62,8 @@ impl Operator for TableMap {
             Some(_) => cx.lookup(node.id, key, LATEST)?.map(|row| row.value),
             None => record.old.and_then(|old| (self.map)(key, &old)),
         };
-        // In a versioned table a tombstone marks a point in time even if there was no row.
+        // A filter drops the tombstone of a row that did not exist, except in a versioned table, where the tombstone's timestamp still
+        // matters.
         let redundant = node.send_old && record.value.is_none() && record.old.is_none();
         if self.is_filter && redundant && !cx.plan.node(self.parent).versioned {
             return Ok(());
@@ -75,7 +77,7 @@ impl Operator for TableMap {
     }
 }
 
-/// Gives the old and the new row of each update their group's key, and writes them to a repartition topic.
+/// The operator that re-keys the old and new row of each table update by their grouping keys, and writes them to a repartition topic.
 pub(crate) struct Regroup {
     pub parent: NodeId,
     pub select: RowFn<Option<(Value, Value)>>,

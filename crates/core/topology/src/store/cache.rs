@@ -23,13 +23,13 @@ pub(super) struct Entry {
     pub headers: Headers,
     /// While dirty: the last value that was emitted, if the table sends old values.
     pub old: Option<Value>,
-    /// While dirty: whether the changelog may have a value for the key.
+    /// Whether the changelog may already have a value for this key. Meaningful only while the cache entry is dirty.
     pub existed: bool,
     /// Whether the entry has changed since it was last written to the changelog and emitted.
     pub dirty: bool,
     /// Whether the entry has changed since it was last written to the underlying store.
     pub unwritten: bool,
-    /// Whether the byte store may have the key.
+    /// Whether the underlying store may contain this cache entry's key.
     pub stored: bool,
     pub updates: u32,
     referenced: bool,
@@ -177,7 +177,7 @@ impl Cache {
         std::iter::from_fn(|| self.unwritten.pop()).find(|slot| self.entries[*slot].unwritten)
     }
 
-    /// Removes an entry that has not been used lately. Returns false if that entry is dirty. The cache must not be empty.
+    /// Evicts an entry chosen by the CLOCK algorithm. If that entry is dirty, keeps it and returns false. The cache must not be empty.
     pub fn evict(&mut self) -> bool {
         loop {
             self.hand %= self.entries.len();

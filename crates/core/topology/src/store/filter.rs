@@ -7,20 +7,21 @@ use super::layout::{DATA, Layout, bound};
 use super::{ReadStore, StoreSpec, query};
 use crate::error::Result;
 
-/// Sixteen bits for each key give about 0.5 % false positives for each layer.
+/// The number of keys per 64-bit word of a Bloom filter. Sixteen bits per key give about 0.5 % false positives per layer.
 const KEYS_PER_WORD: usize = 4;
 const FIRST_LAYER_WORDS: usize = 128;
 /// The size limit of the Bloom filters: 1 MiB, or about half a million keys.
 const MAX_WORDS: usize = 1 << 17;
 
-/// Tells which reads of a window or session store cannot find anything.
+/// Per-segment Bloom filters that let a window or session store skip reads of keys that it does not contain.
 ///
-/// A join or a session reads a range of one key's windows, and for a new key that range is empty. The Bloom filters of an LSM tree do
-/// not apply to ranges, so the tree would seek in each of its runs.
+/// Joins and session aggregations scan one key's windows, and for a new key there are none. This filter avoids such scans. An LSM tree's
+/// own Bloom filters do not apply to ranges, so it would seek in every sorted run.
 ///
-/// The filter covers the segments that begin after it was opened. Above 1 MiB it stops covering the oldest of them.
+/// The filter tracks only keys of store segments that begin after it was opened. If it grows beyond 1 MiB, it stops tracking the oldest
+/// segments.
 pub struct WindowFilter {
-    /// Every key of the store in this segment or a later one has been inserted.
+    /// The first segment that the Bloom filters cover. They contain every store key of this and all later segments.
     first_covered: i64,
     segments: BTreeMap<i64, Bloom>,
 }
@@ -46,7 +47,7 @@ impl WindowFilter {
         }
     }
 
-    /// Frees the segments that lie within a deleted range.
+    /// Drops the Bloom filters of the window store segments that lie entirely within a deleted key range.
     pub fn delete_range(&mut self, from: &[u8], to: &[u8]) {
         self.segments
             .retain(|segment, _| bound(DATA, *segment)[..] < *from || *to < bound(DATA, segment + 1)[..]);
@@ -60,7 +61,7 @@ impl WindowFilter {
         })
     }
 
-    /// The segment of a stored key, and the bytes before its window.
+    /// Returns a store key's time segment and its bytes before the window suffix; `None` if the filter does not cover that segment.
     fn covered_prefix<'a>(&self, key: &'a [u8]) -> Option<(i64, &'a [u8])> {
         let (segment, rest) = key.strip_prefix(&[DATA])?.split_first_chunk()?;
         let (length, rest) = rest.split_first_chunk()?;
@@ -131,7 +132,7 @@ mod tests {
         stored.stored().to_vec()
     }
 
-    /// A filter with the keys `0..count` in each segment.
+    /// Builds a Bloom filter whose store segment `i` contains the keys `0..counts[i]`.
     fn filter_of(counts: &[u32]) -> WindowFilter {
         let mut filter = WindowFilter { first_covered: 0, segments: BTreeMap::new() };
         for (segment, count) in (0..).zip(counts) {

@@ -8,10 +8,11 @@
 //! | session | `00`, segment (8), key length (4), key, end (8), start (8) |
 //! | time index | `01`, what follows the key in the rows above, key |
 //!
-//! A value is a timestamp (8) and the serialized value. It is empty in the index and for a tombstone of a versioned store.
+//! A stored value is an 8-byte timestamp followed by the serialized value. Index entries and the tombstones of versioned stores have an
+//! empty stored value.
 //!
-//! A segment is a span of time. Within one, a key's windows are adjacent, and an expired segment is one range of keys. After the
-//! length, the key of a window or session is exactly the key in its changelog.
+//! A store segment covers a span of time. Within a segment, the windows of a key are adjacent, and an expired segment can be deleted as
+//! one key range. The bytes after the key length field equal the window's or session's changelog key.
 
 use crate::error::{Error, Result, StoreError};
 use crate::reader::Reader;
@@ -19,7 +20,7 @@ use crate::window::Window;
 
 pub(super) const DATA: u8 = 0;
 pub(super) const INDEX: u8 = 1;
-/// Kafka Streams' smallest segment.
+/// The minimum time span of a window store segment, as in Kafka Streams.
 pub(super) const MIN_SEGMENT_MS: i64 = 60_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,14 +96,14 @@ pub(super) fn split_value(stored: &[u8]) -> Result<(i64, &[u8])> {
     Ok((i64::from_be_bytes(*timestamp), value))
 }
 
-/// The first key of a segment (`DATA`), or of a time in the index (`INDEX`).
+/// The lowest store key of a time segment (`space` is `DATA`), or of a timestamp in the time index (`INDEX`).
 pub(super) fn bound(space: u8, time: i64) -> [u8; 9] {
     let mut bytes = [space; 9];
     bytes[1..].copy_from_slice(&time.to_be_bytes());
     bytes
 }
 
-/// The smallest key after all keys with this prefix. Stored keys start with a small byte, so there is one.
+/// The exclusive upper bound of all store keys with this prefix. It always exists, because store keys start with the byte 0 or 1.
 pub(crate) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     let last = prefix.iter().rposition(|byte| *byte < 0xff).expect("a key starts with 0 or 1");
     let mut end = prefix[..=last].to_vec();
@@ -110,7 +111,7 @@ pub(crate) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     end
 }
 
-/// A reusable buffer for a stored key. For a versioned store it holds what precedes the timestamp.
+/// A reusable buffer for a store key. For a versioned store, it holds the key without its timestamp suffix.
 #[derive(Default)]
 pub(crate) struct StoreKey {
     bytes: Vec<u8>,
@@ -172,7 +173,7 @@ impl StoreKey {
         &self.bytes[self.key_start - 4..self.key_end]
     }
 
-    /// The key as its format serialized it.
+    /// The serialized record key, without the prefix and suffix that the store layout adds.
     pub fn serialized(&self) -> &[u8] {
         &self.bytes[self.key_start..self.key_end]
     }

@@ -1,4 +1,4 @@
-//! State stores. A runtime supplies ordered maps of bytes ([`Store`]); the layers above them are here:
+//! State stores. The streams runtime supplies ordered byte key-value maps ([`Store`]), and this module builds these layers on them:
 //!
 //! | File | Job |
 //! | --- | --- |

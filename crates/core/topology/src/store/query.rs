@@ -38,7 +38,8 @@ pub struct Page {
 }
 
 impl StoreSpec {
-    /// About `max_bytes` of the entries of a key-value, window or session store. The first cursor is empty.
+    /// Reads about `max_bytes` of entries from a key-value, window or session store, starting at `cursor`. An empty cursor selects the
+    /// first page.
     pub fn page(&self, store: &dyn ReadStore, cursor: &[u8], max_bytes: usize) -> Result<Page> {
         self.require("scans", &[StoreKind::KeyValue, StoreKind::Window, StoreKind::Session])?;
         let mut entries = Vec::new();
@@ -158,7 +159,7 @@ impl StoreSpec {
     }
 }
 
-/// The segments in a range that have entries, with one seek each.
+/// The ids of a store's non-empty time segments within `range`, found with one seek per segment.
 pub(super) fn segments(store: &dyn ReadStore, range: RangeInclusive<i64>) -> Result<Vec<i64>> {
     let mut found: Vec<i64> = Vec::new();
     loop {
@@ -194,7 +195,8 @@ pub(super) fn scan_segment(
     key.set_tail(layout, first, &[]);
     from.clear();
     from.extend_from_slice(key.stored());
-    // 0x80 is an upper bound for the rest of the key: a sequence number or a session start follows the time, and neither is negative.
+    // End the scan's upper bound with 0x80, to include all keys at the last timestamp: the timestamp is followed by a non-negative
+    // sequence number or session start.
     key.set_tail(layout, last, &[0x80]);
     Ok(store.scan(from, Some(key.stored()), Order::Ascending, visit)?)
 }

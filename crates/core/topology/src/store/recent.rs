@@ -1,7 +1,7 @@
 //! A read cache of each key's recent windows, so that joins, sessions and sliding windows need not scan the byte store per record.
 //!
-//! Invariant: a key's list has exactly the key's present windows from the list's start time on, whether or not they have reached
-//! the byte store. Lists are never dirty, so any can be evicted.
+//! Invariant: a key's cached list contains exactly its existing windows from the list's start time on, including those not yet written to
+//! the underlying store. Lists never need writing back, so any can be evicted.
 
 use std::ops::RangeInclusive;
 
@@ -47,7 +47,8 @@ struct List {
 }
 
 impl List {
-    /// Older windows are dropped when there are this many and they are the majority, so a slightly late record still hits.
+    /// A key's older cached windows are dropped only when there are this many and they are the majority, so that a slightly late record
+    /// still hits the cache.
     const STALE_ITEMS: usize = 32;
 
     fn select(&mut self, times: &RangeInclusive<i64>) -> Vec<(Window, Row)> {

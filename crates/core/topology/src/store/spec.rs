@@ -74,7 +74,7 @@ impl Materialized {
         self
     }
 
-    /// The same options for one of an operator's internal stores.
+    /// Copies these store options for an operator's internal store, with `suffix` appended to the name and caching disabled.
     pub(crate) fn internal(&self, suffix: &str) -> Materialized {
         Materialized { name: format!("{}{suffix}", self.name), cached: false, ..self.clone() }
     }
@@ -97,7 +97,7 @@ impl From<String> for Materialized {
 pub enum StoreKind {
     /// One value for each key.
     KeyValue,
-    /// The versions of each key's value.
+    /// A versioned key-value store, which keeps earlier values of each key by timestamp.
     Versioned,
     /// One value for each key and window.
     Window,
@@ -124,9 +124,9 @@ pub struct StoreSpec {
     pub(crate) cached: bool,
     /// The topic name passed to the store's serializers: that of the changelog, even if logging is disabled.
     pub(crate) topic: String,
-    /// The changelog's index among the written topics.
+    /// The index of the store's changelog among the topics that the topology writes, if the store has one.
     pub(crate) changelog_id: Option<usize>,
-    /// The table whose updates the cache emits.
+    /// The table node from which the store's record cache emits updates.
     pub(crate) emitter: Option<NodeId>,
     /// Set if the keys of the store's table are `Windowed`.
     pub(crate) windowed_keys: Option<WindowedKeys>,
@@ -196,7 +196,7 @@ impl StoreSpec {
         Ok(())
     }
 
-    /// The inverse of [`StoreSpec::fill_table_key`].
+    /// Deserializes a store key into the table's key, including its window. The inverse of [`StoreSpec::fill_table_key`].
     pub(crate) fn table_key(&self, stored: &[u8]) -> Result<Value> {
         let Layout::Segmented(layout) = self.layout else {
             return self.read_key(&stored[self.layout.prefix_len()..]);

@@ -47,13 +47,13 @@ pub(crate) struct State {
     writer: Writer,
     /// The largest window start that the cache has flushed.
     flushed_time: i64,
-    /// The headers for the next changelog record, after a new watermark.
+    /// Headers that carry a new watermark, to be attached to the next changelog record.
     watermark_headers: Option<Headers>,
     /// The segments that may have entries.
     segments: BTreeSet<i64>,
     /// Windows from this time on have not been emitted and must not expire.
     pub keep_from: i64,
-    /// Distinguishes records with the same key and timestamp.
+    /// A sequence number that makes the store keys of records with the same key and timestamp unique.
     pub sequence: i32,
     pub hits: u64,
     pub misses: u64,
@@ -142,7 +142,8 @@ impl State {
         Ok(entry.value.clone().map(|value| Row { value, timestamp: entry.timestamp }))
     }
 
-    /// As [`State::get`], but the value is not shared with the cache, so it can change in place. A `put` must follow.
+    /// Reads a row like [`State::get`], but moves the value out of the cache so that it can be modified in place. The caller must then
+    /// call `put`.
     pub fn take(&mut self, key: &StoreKey) -> Result<Option<Row>> {
         if !self.is_cached() || self.is_expired(key) {
             return self.get(key);
@@ -160,7 +161,7 @@ impl State {
         }
         let (timestamp, present) = (record.timestamp, record.value.is_some());
         self.encode(record.value.as_ref(), timestamp)?;
-        // In Kafka Streams only the stores of joins log their records' headers.
+        // Write record headers to the changelog only for internal stores, because Kafka Streams does so only for join stores.
         let headers = if self.spec.internal { record.headers.clone() } else { Headers::default() };
         self.log(output, key.stored(), present, timestamp, headers);
         let stored = present.then_some(self.scratch.as_slice());
@@ -220,7 +221,8 @@ impl State {
         result.map(drop)
     }
 
-    /// The windows of a key that start in a range, or its sessions that end in it, in that order. Changes the key's window.
+    /// Returns a key's windows that start in a time range, or its sessions that end in it, ordered by that time. Overwrites the window
+    /// suffix of `key`.
     pub fn fetch(&mut self, key: &mut StoreKey, times: RangeInclusive<i64>) -> Result<Vec<(Window, Row)>> {
         let (from, to, readable_from) = (0.max(*times.start()), *times.end(), self.readable_from());
         let retained = self.fetch_retained(key, from.max(readable_from)..=to)?;
@@ -248,8 +250,8 @@ impl State {
             return Ok(found);
         }
         self.misses += u64::from(self.recent.is_some());
-        // A key's cached windows must include all later ones. The lagging side of a join reads past ranges, which are cached only if
-        // few windows follow.
+        // Read past the requested range, because the cache must also hold all of a key's later windows. If too many follow, as for the
+        // lagging side of a join, skip caching.
         let end = if self.recent.is_some() { i64::MAX } else { *times.end() };
         let mut later = 0;
         let mut items = self.scan_windows(key, &(*times.start()..=end), |item| {
@@ -260,8 +262,8 @@ impl State {
             items.truncate(items.len() - later);
             return Ok(items.into_iter().map(|item| (item.window, item.row)).collect());
         };
-        // One side of a one-to-many join reads each key once. Caching its windows would collect all the other side's records, which are
-        // never read.
+        // Cache an empty result only after a repeated miss. One side of a one-to-many join reads each key once, so the cache would fill
+        // with the other side's records, which are never read.
         if items.is_empty() && self.cache.is_none() && !recent.record_miss(key) {
             return Ok(Vec::new());
         }
@@ -315,7 +317,7 @@ impl State {
         Ok(keys)
     }
 
-    /// Reads a key of [`State::indexed_keys`], even if it is past the retention.
+    /// Reads the row of a key returned by [`State::indexed_keys`], even if its window is past the retention.
     pub fn get_indexed(&self, key: &StoreKey) -> Result<Option<Row>> {
         self.store.get(key.stored())?.map(|stored| self.decode(&stored)).transpose()
     }
@@ -325,7 +327,7 @@ impl State {
         self.cache.as_mut().map(Cache::take_dirty).unwrap_or_default()
     }
 
-    /// Stores and logs a dirty entry, and returns the update for the store's table.
+    /// Writes a dirty cache entry to the store and its changelog. Returns the table update to forward downstream, if any.
     pub fn write_back(&mut self, output: &mut Output, slot: usize, emit: bool) -> Result<Option<AnyRecord>> {
         self.write_entry(slot)?;
         let entry = self.cache.as_mut().expect("a store with a cache").entry(slot);
@@ -333,7 +335,8 @@ impl State {
         if let Layout::Segmented(layout) = self.spec.layout
             && !self.spec.has_sessions()
         {
-            // Kafka Streams reads the old value from below its cache, where the retention applies.
+            // Omit the old value of a window that is past the retention, as Kafka Streams does: it reads old values from the underlying
+            // store, not from its cache.
             let time = layout.time(&entry.key);
             entry.old.take_if(|_| time <= self.flushed_time.min(self.writer.watermark) - layout.retention_ms);
             self.flushed_time = self.flushed_time.max(time);
@@ -392,7 +395,7 @@ impl State {
         Ok(())
     }
 
-    /// Leaves the entry's stored value in `scratch`, and writes it unless the byte store has it.
+    /// Serializes a cache entry's value into `scratch`, and writes it to the underlying store unless that is up to date.
     fn write_entry(&mut self, slot: usize) -> Result<()> {
         let cache = self.cache.as_mut().expect("a store with a cache");
         let entry = cache.entry(slot);
@@ -407,8 +410,8 @@ impl State {
     }
 
     fn put_in_cache(&mut self, key: &StoreKey, record: &mut AnyRecord) -> Result<()> {
-        // An update of an uncached key reads the byte store only if the previous value matters. For a tombstone it does: none is
-        // logged or emitted for a key that never left the cache, which is how most sessions end.
+        // On a cache miss, read the byte store only if the previous value is needed. A tombstone needs it, because no tombstone is logged
+        // or emitted for a key that was never flushed from the cache, as is the case for most sessions.
         let needs_previous = self.keep_old || record.value.is_none() || self.spec.has_sessions();
         let (slot, unread) = match self.cache().find(key.stored()) {
             Some(slot) => (slot, false),
@@ -460,7 +463,7 @@ impl State {
         self.cache.as_mut().expect("a store with a cache")
     }
 
-    /// The earliest window that is read from the byte store.
+    /// The timestamp of the earliest window that reads may still return from the underlying byte store.
     fn readable_from(&self) -> i64 {
         let margin_ms = if self.is_cached() { self.spec.cache_margin_ms() } else { 0 };
         self.writer.retained_from().saturating_sub(margin_ms)

@@ -20,7 +20,7 @@ pub(super) fn version_at(store: &dyn ReadStore, prefix: &[u8], as_of: i64) -> Re
     Ok(found)
 }
 
-/// Whether the latest version is a value with this timestamp that has replaced no other value.
+/// Whether the key's latest version is a value with this timestamp, and the version before it is absent or a tombstone.
 pub(super) fn is_only_value_since_deletion(
     store: &dyn ReadStore,
     prefix: &[u8],

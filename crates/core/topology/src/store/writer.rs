@@ -5,10 +5,10 @@ use super::{Store, StoreSpec, versioned};
 use crate::error::{Error, Result};
 use crate::record::Header;
 
-/// The first changelog record after a new watermark has it in this header, so that a restore removes no window that is open.
+/// The header that carries a new watermark on the next changelog record, so that restoration does not expire windows that are still open.
 pub(super) const WATERMARK_HEADER: &str = "__headwater.watermark";
 
-/// Keeps a store's own stream time: the largest time written since the writer was created.
+/// Writes to a state store and tracks the store's stream time: the largest time written since the writer was created.
 pub(super) struct Writer {
     layout: Layout,
     pub observed: i64,

@@ -30,14 +30,14 @@ struct Queued {
     headers: Headers,
 }
 
-/// One input partition. Only its first record is deserialized.
+/// The queue of fetched records of one input partition, with its offsets. Only the record at the head is deserialized.
 pub(super) struct Queue {
-    /// An index into the plan's sources.
+    /// The index of this input's source in the topology plan.
     pub source: usize,
     head: Option<(AnyRecord, Provenance)>,
     pub keeps_originals: bool,
     records: VecDeque<Queued>,
-    /// The keys and values of `records`, from `read` on.
+    /// The serialized keys and values of the queued records. The unread ones start at the index `read`.
     bytes: Vec<u8>,
     read: usize,
     /// The offset after the last record or transaction marker that was fetched.
@@ -148,7 +148,7 @@ impl Queue {
         result
     }
 
-    /// Whether the task may go on although this partition has no record queued.
+    /// Whether this empty partition has caught up and `max.task.idle.ms` has elapsed, so that the task may process its other inputs.
     fn has_idled(&mut self, now_ms: i64, max_idle_ms: i64) -> bool {
         if self.end_offset.is_none_or(|end| self.position < Some(end)) {
             self.idle_until_ms = None;

@@ -1,6 +1,7 @@
-//! The metadata of a committed offset: Base64 of a version, the partition's time, and numbers that operators keep by name.
+//! The metadata string committed with a task's offset: the Base64 of a format version, the partition's stream time, and named integers
+//! that operators persist.
 //!
-//! This is the format of Kafka Streams, which ignores the bytes that a runtime appends.
+//! The offset metadata format is that of Kafka Streams, which ignores the extra bytes that a Headwater runtime appends.
 
 use std::collections::BTreeMap;
 
@@ -12,15 +13,15 @@ use crate::reader::{Reader, put_nullable};
 
 const VERSION: u8 = 2;
 
-/// The task's watermark for windows.
+/// The name of the offset metadata entry that holds the task's watermark for closing windows.
 pub(super) const WATERMARK: &str = "headwater:watermark";
-/// The time of the task's earliest record that waits for alignment.
+/// The offset metadata key for the timestamp of the earliest record that the task buffers to align join inputs by time.
 pub(super) const EARLIEST_HELD: &str = "headwater:held";
 
 /// The decoded metadata of a committed offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetMetadata {
-    /// The largest timestamp before the offset, or −1.
+    /// The largest record timestamp in the partition before the committed offset, or −1 if there is none.
     pub partition_time: i64,
     /// The extra bytes that the runtime passed to [`Task::offset_metadata`](super::Task::offset_metadata).
     pub extension: Vec<u8>,

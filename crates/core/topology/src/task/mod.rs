@@ -56,7 +56,8 @@ pub struct CommitOffset {
 pub struct TaskMetrics {
     /// The number of input records processed.
     pub processed_records: u64,
-    /// Records that an operator dropped because they were late or lacked a key or value; once for each closed window.
+    /// The number of records dropped because they were late or lacked a key or value. A late record is counted once for each closed
+    /// window that it belongs to.
     pub dropped_records: u64,
     /// Reads that a cache served.
     pub cache_hits: u64,
@@ -75,7 +76,7 @@ pub struct Task {
     nodes: Vec<NodeId>,
     inputs: Inputs,
     state: TaskState,
-    /// Indexes of stores, each after those whose updates can reach it.
+    /// Store indexes in the order in which their caches are flushed: upstream stores first.
     flush_order: Vec<usize>,
     watermarks: VecDeque<Watermark>,
     started: bool,
@@ -175,8 +176,8 @@ impl Task {
         self.inputs.queues[input].reset_position();
     }
 
-    /// Collects the records that operators cannot use for [`Task::take_unusable`]. They have their keys and values only `with_bytes`,
-    /// which copies each source record, also into the repartition topics of a topology with watermarks.
+    /// Enables collecting the records that operators reject, for [`Task::take_unusable`]. `with_bytes` includes their keys and values, at
+    /// the cost of copying each source record, also into the repartition topics of a topology with watermarks.
     pub fn report_unusable(&mut self, with_bytes: bool) {
         self.state.unusable.get_or_insert_default();
         self.inputs.queues.iter_mut().for_each(|queue| queue.keeps_originals = with_bytes);
@@ -211,8 +212,8 @@ impl Task {
 
     /// Processes up to `max_records` records in the order of their timestamps, each with its stream-time punctuations.
     ///
-    /// Returns the number of records processed, which is lower if the queues are empty or the task waits for an input. Applying a
-    /// watermark counts as one.
+    /// Returns the number of records processed, which is below `max_records` if the input queues are empty or the task must wait for an
+    /// input. Applying a watermark counts as one record.
     pub fn process(&mut self, env: Environment<'_>, max_records: usize) -> Result<usize> {
         self.start(env)?;
         if self.has_due_watermark() {
@@ -297,7 +298,7 @@ impl Task {
         self.state.output.clear();
     }
 
-    /// Whether anything has happened since [`Task::mark_committed`].
+    /// Whether the task has done work, advanced an input offset or been asked to commit since [`Task::mark_committed`].
     pub fn commit_needed(&self) -> bool {
         let advanced = |queue: &input::Queue| queue.next_offset() > queue.committed;
         self.worked || self.state.commit_requested || self.inputs.queues.iter().any(advanced)
@@ -321,7 +322,7 @@ impl Task {
         offsets.collect()
     }
 
-    /// The metadata for the present offset of an input, with bytes of the runtime's own at its end.
+    /// Encodes the metadata string to commit with an input partition's offset, with the runtime's `extension` bytes appended.
     pub fn offset_metadata(&self, input: usize, extension: &[u8]) -> String {
         metadata::encode(self.inputs.queues[input].time, &self.state.metadata, extension)
     }
@@ -344,7 +345,7 @@ impl Task {
         &*self.state.stores[index].store
     }
 
-    /// As [`Task::store`], for committing it. Its entries must not be changed.
+    /// Mutable access to a store (see [`Task::store`]), so that the runtime can commit it. Its entries must not be changed.
     pub fn store_mut(&mut self, index: usize) -> &mut dyn Store {
         &mut *self.state.stores[index].store
     }

@@ -16,7 +16,7 @@ struct Defined {
     kind: Kind,
     /// The history retention, if this is a versioned table.
     history: Option<usize>,
-    /// Kafka Streams fails where a record from a punctuation needs a topic or a partition.
+    /// Whether records may originate from a punctuation. Kafka Streams fails if an operator needs such a record's topic or partition.
     punctuated: bool,
     maybe_rekeyed: bool,
     /// A table that is only written to a topic.
@@ -37,7 +37,7 @@ impl Case {
 
 struct Generator {
     random: Random,
-    /// Milliseconds for each step of time. With 10,000, segments of window stores expire.
+    /// The number of milliseconds per time unit in the generated test. A value of 10,000 makes window store segments expire.
     scale: usize,
     defined: Vec<Defined>,
     lines: Vec<String>,
@@ -56,12 +56,13 @@ pub fn case(seed: u64) -> Case {
     let input = generator.input(sources);
     let mut start = generator.choose(&["start", "start", "start +cache"]).to_owned();
     if start.contains("+cache") {
-        // Kafka Streams omits the tombstone of a cached session that is past the retention.
+        // Give session stores a long retention, because Kafka Streams omits the tombstone of a cached session that is past the retention.
         let sessions =
             generator.lines.iter_mut().filter(|line| line.contains("gap=") && !line.contains("retention="));
         sessions.for_each(|line| *line += " retention=1000000000");
     }
-    // After a suppression or a cogroup, Kafka Streams forgets which topics a table came from, and co-partitions too few.
+    // Do not compare co-partitioning if a join follows a suppression or a cogroup: Kafka Streams then loses track of the table's source
+    // topics, and co-partitions too few.
     let forgets = |line: &&String| {
         line.starts_with("suppress") || line.starts_with("aggregate") && line.matches(" n").count() == 3
     };
@@ -177,7 +178,7 @@ impl Generator {
             9..12 => {
                 let Some(table) = self.pick(&[Kind::Table, Kind::Global]) else { return };
                 let mut options = self.choose(&["", " +left"]).to_owned();
-                // With a grace period, the left join of Kafka Streams fails at a null key.
+                // Generate a grace period only for inner joins, because with one, Kafka Streams' left join fails on a null key.
                 if let Some(history) = table.history
                     && options.is_empty()
                     && !input.punctuated
@@ -209,12 +210,14 @@ impl Generator {
         if windows.is_empty() {
             options += &self.history();
         } else if !cogroup && self.random.one_in(3) {
-            // With the default retention, Kafka Streams loses windows that expire with the record that closes them.
+            // Use a long retention with emit-on-close. With the default, Kafka Streams loses a window if the same record closes and
+            // expires it.
             options += " +on-close +uncached retention=1000000000";
         }
         let kind = if windows.is_empty() { Kind::Table } else { Kind::Windowed };
         if cogroup {
-            // Where a cogroup repartitions by itself, Kafka Streams co-partitions the topics before that, not the new ones.
+            // Repartition a cogroup's inputs explicitly. With an implicit repartition, Kafka Streams co-partitions the upstream topics
+            // instead of the repartition topics.
             let [input, other] = [input, other].map(|stream| match stream.maybe_rekeyed {
                 true => self.define("repartition", &[stream], "", Kind::Stream).clone(),
                 false => stream.clone(),

@@ -1,4 +1,4 @@
-//! Processors and suppressions, where the comparison with Kafka Streams does not reach.
+//! Tests of processor and suppression behavior that the comparison with Kafka Streams does not cover.
 
 use headwater_topology::Error;
 use headwater_topology::prelude::*;
@@ -7,7 +7,7 @@ use crate::task::topic;
 
 type Context<'a, 'b> = ProcessorContext<'a, 'b, String, String>;
 
-/// Forwards what a function returns for each record.
+/// A test processor that calls a function on each record and forwards the result.
 struct Report<F>(F);
 
 impl<F: Fn(&mut Context<'_, '_>, &String) -> Result<String, Error> + Send + 'static> Processor<String, String>

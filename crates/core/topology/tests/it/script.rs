@@ -112,7 +112,8 @@ enum Defined<'a> {
 pub fn build(definitions: &[String]) -> Topology {
     let app = Builder::new("app");
     let mut defined = BTreeMap::new();
-    // Whether the keys of each stream have changed. Kafka Streams repartitions before a join with a table by itself.
+    // Track which streams have changed keys, to reproduce the automatic repartition that Kafka Streams inserts before a join with a
+    // table.
     let mut rekeyed = BTreeMap::new();
     for line in definitions.iter().map(|text| Line::new(text)) {
         let (operator, name) = (line.words[0], line.words[1]);
@@ -388,7 +389,7 @@ fn aggregate<'a>(stream: Strings<'a>, other: Option<Defined<'a>>, line: &Line<'_
     }
 }
 
-/// Runs a `send` or a `wait`.
+/// Executes a script's `send` or `wait` command on the test driver.
 pub fn feed(driver: &mut TestDriver, line: &Line<'_>) {
     let result = if line.words[0] == "wait" {
         driver.advance_clock(line.ms("ms"))
@@ -475,7 +476,8 @@ fn describe(topology: &Topology, copartitioning: bool) -> Vec<String> {
 }
 
 fn print(topic: &str, mut records: Vec<RawRecord>) -> Vec<String> {
-    // Kafka Streams logs a suppression's changes in the order of a hash set, and the changes of buffers without a timestamp.
+    // Normalize changelog records for comparison: Kafka Streams writes those of a suppression in hash set order, and those of buffers
+    // without a timestamp.
     let suppression = topic
         .strip_suffix("-store-changelog")
         .is_some_and(|rest| rest.ends_with(|last: char| last.is_ascii_digit()));

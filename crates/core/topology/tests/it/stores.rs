@@ -33,14 +33,14 @@ fn final_tables(driver: &mut TestDriver) -> Tables {
 
 #[test]
 fn final_tables_do_not_depend_on_the_cache() {
-    // Operators that see a table's intermediate states, or the timestamps of its updates, give other results with a cache.
+    // Exclude operators that observe a table's intermediate states or update timestamps, because their results depend on the cache.
     let sees_updates = |definitions: &[String], line: &String| {
         let words = Line::new(line).words;
         let table_lookup = words[0] == "join"
             && !line.contains("before=")
             && !definitions.iter().any(|it| it.starts_with(&format!("table {}", words[2])));
-        // As in Kafka Streams, an inner foreign-key join keeps a stale row if a left row moves to a missing key and changes again
-        // before the response.
+        // Exclude inner foreign-key joins: as in Kafka Streams, they keep a stale row if a left row moves to a missing key and changes
+        // again before the subscription response.
         let inner_foreign_key_join = words[0] == "foreign-key-join" && !line.contains("+left");
         let operator = ["to-stream", "suppress", "regroup", "process"].contains(&words[0]);
         operator || table_lookup || inner_foreign_key_join || line.contains("history")
@@ -48,7 +48,7 @@ fn final_tables_do_not_depend_on_the_cache() {
     let mut compared = 0;
     for seed in seeds(1000) {
         let mut case = generate::case(seed);
-        // A cached store reads windows a little past their retention.
+        // Use a long retention, because a cached store, unlike an uncached one, can read windows slightly past their retention.
         let windowed = case
             .definitions
             .iter_mut()
@@ -62,8 +62,8 @@ fn final_tables_do_not_depend_on_the_cache() {
             case.input.iter().for_each(|line| script::feed(&mut driver, &Line::new(line)));
             final_tables(&mut driver)
         });
-        // As in Kafka Streams, a join of tables can see a cached row that is deleted before it has ever been emitted. That takes
-        // one side being flushed without the other.
+        // Tolerate differences in table joins where one side can be flushed without the other: as in Kafka Streams, the join can then see
+        // a cached row that is deleted before it is ever emitted.
         let has = |word: &str| case.definitions.iter().any(|line| line.contains(word));
         let joins = case.definitions.iter().any(|line| line.starts_with("join") && !line.contains("before="));
         assert!(
@@ -80,8 +80,8 @@ fn final_tables_do_not_depend_on_the_cache() {
 fn a_restart_from_the_changelogs_changes_no_output() {
     for seed in seeds(300) {
         let case = generate::case(seed);
-        // A restart resets stream times and schedules, so late records and punctuations differ, as does the time of an outer join's
-        // scan.
+        // Skip topologies that depend on stream time or schedules. A restart resets those, which changes late records, punctuations and
+        // when an outer join emits unmatched records.
         let restarts_matter = ["process", "+extractor", "to-stream", "join", "regroup"];
         let has = |word: &str| case.definitions.iter().any(|line| line.contains(word));
         if restarts_matter.into_iter().any(has)
@@ -123,7 +123,7 @@ fn records_that_wait_in_joins_survive_a_restart() -> Result<(), Error> {
     test.send_at("left", "alone", "b", 5)?;
     test.send_at("table", "k", "2", 6)?;
     test.restart()?;
-    // Kafka Streams would give this record the store key of the first one.
+    // Repeat a key and timestamp after the restart. Kafka Streams would overwrite the earlier record in the join store.
     test.send_at("left", "k", "c", 5)?;
     test.restart()?;
     test.send_at("right", "k", "x", 7)?;
@@ -179,7 +179,7 @@ fn a_cached_aggregate_is_neither_serialized_nor_copied_for_each_record() {
     task.flush(at(0)).expect("flushed");
     let logged: Vec<_> = task.output().map(|record| (record.value, record.timestamp)).collect();
     assert_eq!(logged, [(Some(&1000_i64.to_be_bytes()[..]), 999)]);
-    // The aggregate is serialized to measure its size at 1, 2, 4 … 512 updates, and once more to be written.
+    // Expect 11 serializations of the aggregate: 10 to measure its size after 1, 2, 4 … 512 updates, and one to write it.
     assert_eq!((FORMAT_CALLS.load(Ordering::Relaxed), CLONES.load(Ordering::Relaxed)), (11, 0));
 }
 
@@ -254,7 +254,7 @@ fn the_lagging_side_of_a_join_is_cached_unless_many_windows_follow() {
             let joined = left.join("join", right, Within::of(millis(3)).grace(minutes(4)));
             joined.map_values(|(a, b)| a + &b).to(&topic("out"));
         });
-        // Twenty windows reach into a second segment.
+        // Space the records 10 s apart, so that twenty of them span two store segments.
         (0..=later)
             .for_each(|offset| add(&mut task, 0, offset, offset * 10_000, offset.to_string().as_bytes()));
         task.process(at(0), usize::MAX).expect("processed");

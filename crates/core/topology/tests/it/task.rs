@@ -94,7 +94,7 @@ fn offsets_are_those_of_the_first_unprocessed_records_with_the_metadata_of_kafka
     task.set_position(0, 16, Some(16));
     assert!(!task.commit_needed());
     task.process(at(0), 1).expect("processed");
-    // Base64 of the version 2 and the time 258.
+    // The expected commit metadata is the Base64 encoding of format version 2 and partition time 258.
     assert_eq!(offsets(&task), [(0, 14, "AgAAAAAAAAEC".to_owned())]);
     task.mark_committed();
     assert!(!task.commit_needed() && offsets(&task).is_empty());
@@ -195,7 +195,7 @@ fn closed_windows_are_looked_for_once_in_an_emit_interval_and_at_a_commit() {
     assert_eq!(emitted.collect::<Vec<_>>(), ["", "", "", "ab"]);
     add(&mut task, 0, 4, 2_000_000, b"e");
     assert_eq!(run(&mut task, 1001), "");
-    // The window is past its retention, and must be emitted before it expires.
+    // The flush must emit the closed window before removing it, although it is already past its retention.
     task.flush(at(1001)).expect("flushed");
     assert_eq!(run(&mut task, 1001), "c");
 }

@@ -22,7 +22,7 @@ fn newer(one: ProducerIdAndEpoch, other: ProducerIdAndEpoch) -> bool {
     (one.id, one.epoch) > (other.id, other.epoch)
 }
 
-/// One seed: two clients under one id, with restarts, failing disks and markers that take their time.
+/// Runs the randomized test for one seed: two clients share a transactional id, with restarts, failed appends and delayed markers.
 fn play(seed: u64, version: i16) -> usize {
     let (mut random, mut world) = (Random(seed), World::new(version));
     let mut clients: [Option<ProducerIdAndEpoch>; 2] = [None, None];

@@ -1,4 +1,4 @@
-//! A shard with its log and a clock that is moved by hand.
+//! A test harness with one transaction coordinator shard, its log, and a manually advanced clock.
 
 use std::path::{Path, PathBuf};
 
@@ -27,7 +27,7 @@ pub struct World {
     /// The effects emitted since the test last took them.
     pub effects: Vec<Effect>,
     pub events: Vec<Event>,
-    /// The next appends fail.
+    /// Whether appends to the simulated transaction log fail.
     pub broken: bool,
 }
 
@@ -71,7 +71,7 @@ impl World {
         Some(answer)
     }
 
-    /// As [`World::ask`], once more with a new producer id where one is needed.
+    /// Runs an operation like [`World::ask`], and retries it with a new producer id if it needs one.
     pub fn ask_with_id<O: Operation<Shard, Answer = Outcome<ProducerIdAndEpoch>>>(
         &mut self,
         operation: impl Fn(Option<ProducerId>) -> O,
@@ -116,7 +116,7 @@ impl World {
         self.now_ms = until;
     }
 
-    /// Another coordinator takes over.
+    /// Simulates a coordinator failover by rebuilding the state from the log.
     pub fn restart(&mut self) {
         let mut shard = Shard::default();
         for (offset, record) in (0..).zip(&self.log) {

@@ -1,4 +1,4 @@
-//! A connector's settings, from what a user wrote to what a task runs with.
+//! Resolves and validates a connector's configuration for use by its tasks.
 
 pub(crate) mod common;
 pub(crate) mod secrets;
@@ -14,23 +14,23 @@ use crate::settings::WorkerConfig;
 use common::{CommonConfig, SinkConfig, SourceConfig};
 use secrets::Secrets;
 
-/// The kinds of clients, as in `producer.override.acks`.
+/// The Kafka client types that prefix a connector's overrides, such as `producer` in `producer.override.acks`.
 pub(crate) const ROLES: [&str; 3] = ["producer", "consumer", "admin"];
 
-/// The resolved settings of a connector that has passed the validation without IO.
+/// A connector's plugin and resolved settings, after they have passed the validation steps that need no I/O.
 pub(crate) struct ConnectorConfig {
     pub plugin: Plugin,
     pub common: CommonConfig,
     /// Empty for a sink.
     pub source: SourceConfig,
-    /// Empty for a source.
+    /// The sink-specific settings; empty for a source connector.
     pub sink: SinkConfig,
     all: Config,
     pub secrets: Secrets,
 }
 
 impl ConnectorConfig {
-    /// Reads variables and validates. The error has every problem and no secret.
+    /// Resolves config variables and validates the connector's settings. The error lists every problem, with secrets redacted.
     pub(crate) fn read(worker: &WorkerConfig, raw: &Properties) -> Result<Self> {
         validation::Validation::without_io(worker, raw).map_err(ConnectError::config)?.into_config()
     }
@@ -67,7 +67,8 @@ impl ConnectorConfig {
 /// The common settings, the connector's own, and those of its transforms.
 pub(crate) fn full_definition(plugin: Plugin, properties: &Properties) -> ConfigDef {
     let transforms = headwater_connect_data::transforms::TransformChain::config_def(properties);
-    // `embed` would put settings without a group into the last group.
+    // Embed each part into an initially empty definition. Embedding into the common definition would put ungrouped settings into its last
+    // setting group.
     let parts = [common::definition(plugin, properties), transforms, plugin.connector().config_def()];
     parts.into_iter().fold(ConfigDef::new(), |all, part| all.embed("", part))
 }

@@ -5,9 +5,10 @@ use std::ops::Range;
 use headwater_connect_data::{ConfigDef, Properties, SettingType};
 
 pub(crate) const HIDDEN: &str = "[hidden]";
-/// A shorter secret is not searched for in messages, where it would match parts of words.
+/// The minimum length of a secret that is redacted from messages. A shorter one would match parts of words.
 const MIN_SCRUBBED_BYTES: usize = 3;
-/// A secret of letters up to this length, such as `postgres`, can be in a message by coincidence.
+/// The maximum length of an alphabetic secret that is treated as an ordinary word, such as `postgres`, which a message may contain by
+/// coincidence.
 const MAX_WORD_BYTES: usize = 16;
 /// Parts of the names of secret settings that no definition describes, such as those of clients and converters.
 const SECRET_NAMES: [&str; 8] = [
@@ -23,14 +24,14 @@ const SECRET_NAMES: [&str; 8] = [
 /// The endings of the names of secret parameters in a URL.
 const SECRET_PARAMETERS: [&str; 7] = ["password", "pwd", "secret", "token", "key", "sig", "signature"];
 
-/// The secret texts of one connector.
+/// The secret values in one connector's configuration, such as passwords, which must be redacted.
 #[derive(Clone, Default)]
 pub(crate) struct Secrets(Vec<Secret>);
 
 #[derive(Clone)]
 struct Secret {
     text: String,
-    /// A setting that is not secret has the same value, such as a user name that is also the password.
+    /// Whether a non-secret setting has the same value as this secret, for example a user name that equals the password.
     is_public_too: bool,
 }
 
@@ -70,7 +71,7 @@ impl Secret {
         let is_word =
             self.text.len() <= MAX_WORD_BYTES && self.text.bytes().all(|it| it.is_ascii_alphabetic());
         let continues = after.strip_prefix('.').unwrap_or(after).starts_with(char::is_alphabetic);
-        // The last character of an escape such as `%3D` or `\n` does not begin a name.
+        // Check whether the secret continues a longer name. A preceding letter does not count if it ends an escape such as `%3D` or `\n`.
         let is_continuation = before.strip_suffix('.').unwrap_or(before).ends_with(char::is_alphabetic)
             && !before.chars().rev().take(3).any(|it| it == '%' || it == '\\');
         let label =
@@ -82,7 +83,7 @@ impl Secret {
     }
 }
 
-/// A setting's value as it may be shown. A variable such as `${file:…}` is no secret.
+/// Returns a setting's value with its secrets redacted. A variable reference such as `${file:…}` is left visible.
 pub(crate) fn redact(definition: &ConfigDef, name: &str, value: &str) -> String {
     let is_literal =
         |text: &str| !(text.is_empty() || text.starts_with("${") && text.find('}') == Some(text.len() - 1));
@@ -91,7 +92,7 @@ pub(crate) fn redact(definition: &ConfigDef, name: &str, value: &str) -> String 
     if is_secret(definition, name, value) && is_literal(value) && !is_database_file {
         return HIDDEN.to_owned();
     }
-    // An HTTP API can take its credentials under any name.
+    // Redact every query parameter of an HTTP URL, because an API can take credentials under any parameter name.
     let mut ranges = secrets_in_url(value, |parameter| is_http(value) || is_secret_parameter(parameter));
     ranges.retain(|range| is_literal(&value[range.clone()]));
     hide(value, ranges)
@@ -114,7 +115,8 @@ fn hide(text: &str, mut ranges: Vec<Range<usize>>) -> String {
 fn is_secret(definition: &ConfigDef, name: &str, value: &str) -> bool {
     let is_password = definition.setting(name).is_some_and(|it| it.setting_type == SettingType::Password);
     let name = name.to_ascii_lowercase();
-    // HTTP headers and parameters can contain credentials. A value without `:` or `=` is only a list of record header names.
+    // Treat settings with HTTP headers or parameters as secrets, because they can contain credentials. A value without `:` or `=` only
+    // lists record header names and is not secret.
     let is_of_request =
         ["headers", "request.params", "request.parameters"].iter().any(|it| name.ends_with(it));
     is_password
@@ -137,7 +139,7 @@ fn secrets_in_url(value: &str, is_chosen: impl Fn(&str) -> bool) -> Vec<Range<us
     let mut ranges = Vec::new();
     let before_query = value[position..].split(['?', ';']).next().unwrap_or_default();
     if let Some(at) = before_query.rfind('@') {
-        // HTTP APIs also take a token in place of a user name.
+        // In an HTTP URL, treat a user name without a password as a secret, because it may be an API token.
         let start = before_query[..at].find(':').map(|colon| colon + 1).or(is_http(value).then_some(0));
         ranges.extend(start.map(|start| position + start..position + at));
         position += at;

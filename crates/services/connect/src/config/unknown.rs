@@ -1,4 +1,4 @@
-//! Settings that nothing reads. Each is a warning, or an error if it asks for a protection that the user would then lack.
+//! Reports unknown connector settings. Each is a warning, or an error if it requests a security feature that would silently be missing.
 
 use headwater_connect_data::{ConfigDef, Properties};
 use headwater_connector_api::{Plugin, Problem};
@@ -13,9 +13,9 @@ const DATA_PROTECTION: [&str; 9] =
 /// Words in the names of settings that secure a connection.
 const CONNECTION_PROTECTION: [&str; 3] = ["ssl", "sslmode", "tls"];
 const OFF: [&str; 6] = ["", "disable", "disabled", "false", "none", "off"];
-/// The starts of values that turn on a connection's protection.
+/// Prefixes of setting values that enable connection security.
 const ON: [&str; 4] = ["enable", "require", "true", "verify"];
-/// The starts of the settings that a converter passes to its registry client.
+/// The name prefixes of the settings that a converter passes to its schema registry client.
 const REGISTRY_CLIENT: [&str; 9] = [
     "basic.auth.",
     "bearer.auth.",
@@ -53,7 +53,7 @@ fn is_of_converter(converter: &str, name: &str, definition: &ConfigDef, properti
         return false;
     };
     let has_registry = definition.setting(&format!("{converter}.{}", local_registry::URL)).is_some();
-    // Converter settings without the converter's class setting get a separate warning.
+    // Do not report a converter's settings as unknown if the converter class is not set; that case gets its own warning.
     !properties.contains_key(converter)
         || has_registry && REGISTRY_CLIENT.iter().any(|start| rest.starts_with(start))
 }
@@ -61,7 +61,8 @@ fn is_of_converter(converter: &str, name: &str, definition: &ConfigDef, properti
 fn asks_for_protection(name: &str, value: &str) -> bool {
     let name = name.to_ascii_lowercase();
     let value = value.trim().to_ascii_lowercase();
-    // The user chooses the alias of a transform or predicate, so words such as `mask` in it mean nothing.
+    // Exempt the settings of transforms and predicates: their names contain a user-chosen alias, in which a word such as `mask` does not
+    // request a security feature.
     let has_alias = name.starts_with("transforms.") || name.starts_with("predicates.");
     let has_word = |words: &[&str]| name.split(['.', '_', '-']).any(|word| words.contains(&word));
     let protects_data = has_word(&DATA_PROTECTION) && !OFF.contains(&&*value);

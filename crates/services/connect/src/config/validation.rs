@@ -1,4 +1,4 @@
-//! Everything that can be wrong with a connector's settings.
+//! Validates a connector's configuration.
 
 use std::time::Duration;
 
@@ -32,7 +32,7 @@ impl Validation {
     pub(crate) fn without_io(worker: &WorkerConfig, raw: &Properties) -> Result<Self, String> {
         let (mut resolved, problems) = variables::resolve(worker, raw);
         let class = resolved.get("connector.class").ok_or_else(|| {
-            // The message lists only setting names. Kafka lists the values too, passwords included.
+            // List only the setting names in this error. Kafka's message includes the values, which can expose passwords.
             format!(
                 "Connector config {{{}}} contains no connector type",
                 Vec::from_iter(raw.keys().cloned()).join(", ")
@@ -110,7 +110,7 @@ impl Validation {
         Ok(ConnectorConfig { plugin: self.plugin, common, source, sink, all, secrets: self.secrets })
     }
 
-    /// The checks that assume values of the right types.
+    /// Validates the connector, its transforms and its converters. The settings must already have passed the type checks.
     fn instantiate(&mut self, worker: &WorkerConfig) {
         let mut found = self.plugin.connector().validate(&self.resolved, &self.context(worker));
         found.extend(
@@ -175,7 +175,7 @@ fn check_exactly_once(
     }
 }
 
-/// The warning for a configuration that names a cluster for its signals.
+/// The warning that `signal.kafka.bootstrap.servers` is ignored, if the connector sets it.
 fn signal_cluster_warning(properties: &Properties) -> Option<Problem> {
     const SERVERS: &str = "signal.kafka.bootstrap.servers";
     let message = format!(

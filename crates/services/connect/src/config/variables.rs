@@ -1,7 +1,7 @@
 //! Variables in a connector's settings, and the files that its clients and converters name.
 //!
-//! A worker file brings its own `config.providers`. The service has `file`, `directory` and `env`. Where access to files is
-//! restricted, every path and environment variable is checked before anything is read.
+//! A worker started from a properties file uses that file's `config.providers`; the built-in Connect service has the `file`, `directory`
+//! and `env` providers. Where file access is restricted, every path and environment variable is checked before anything is read.
 
 use std::path::Path;
 
@@ -14,7 +14,7 @@ use crate::settings::{Mode, WorkerConfig};
 const PROVIDERS: &str = "config.providers";
 const PACKAGE: &str = "org.apache.kafka.common.config.provider";
 
-/// The settings with their variables replaced. A setting with a problem stays as it is.
+/// Resolves the config provider variables in a connector's settings. A setting that fails is left unchanged and reported as a problem.
 pub(crate) fn resolve(worker: &WorkerConfig, raw: &Properties) -> (Properties, Vec<Problem>) {
     let (mut resolved, mut problems) = (raw.clone(), Vec::new());
     for (name, value) in &mut resolved {
@@ -38,7 +38,8 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String,
     let about = |message: &str| message.replacen("value", name, 1);
     let (mut resolved, unresolved) = providers::resolve(&texts).map_err(|error| about(&error.0))?;
     match unresolved.first() {
-        // Kafka leaves an unresolved variable in place; the service reports an error.
+        // When Connect runs as a hosted service, reject an unresolved config provider variable. Otherwise leave it in place, as Kafka
+        // does.
         Some(message) if worker.mode == Mode::Service => {
             Err(about(message.trim_end_matches(", and stays as it is")))
         }
@@ -59,7 +60,8 @@ pub(crate) fn provider_settings(worker: &WorkerConfig) -> Properties {
     prefixed.chain([(PROVIDERS.to_owned(), names)]).collect()
 }
 
-/// The value with the paths of its variables resolved. It is scanned as `providers::resolve` scans it.
+/// Checks that the config variables in a value are allowed, and returns the value with their paths resolved. It parses variables the same
+/// way as `providers::resolve`.
 fn check_variables(worker: &WorkerConfig, providers: &Properties, value: &str) -> Result<String, String> {
     let (mut checked, mut rest) = (String::new(), value);
     while let Some((before, (variable, after))) =
@@ -89,7 +91,7 @@ fn check_variables(worker: &WorkerConfig, providers: &Properties, value: &str) -
 
 fn allowed(worker: &WorkerConfig, path: &str) -> Result<String, String> {
     let real = worker.files.resolve(Path::new(path)).map_err(|error| error.to_string())?;
-    // A colon or brace would end the path early when the variable is parsed again.
+    // Reject a path with a colon or a closing brace, which would end the path early when the config variable is parsed again.
     let text = real.to_str().filter(|text| !text.contains([':', '}']));
     text.map(str::to_owned)
         .ok_or_else(|| format!("The path {path} cannot be used: it has a colon or a brace."))
@@ -106,7 +108,8 @@ fn check_environment(worker: &WorkerConfig, name: &str) -> Result<(), String> {
     }
 }
 
-/// Kafka clients and registry clients open the files that their settings name.
+/// Applies the worker's file access restrictions to a Kafka client or converter setting, because those clients open the files that their
+/// settings name.
 fn check_client_file(worker: &WorkerConfig, name: &str, value: String) -> Result<String, String> {
     let is_of_client = name.contains(".override.") || name.contains(".converter.");
     if !worker.is_restricted() || !is_of_client || value.trim().is_empty() {
@@ -115,7 +118,8 @@ fn check_client_file(worker: &WorkerConfig, name: &str, value: String) -> Result
     if name.ends_with(".location") || name.ends_with(".file") {
         return allowed(worker, value.trim());
     }
-    // Config providers, `file:` URLs and OAuth settings can read any file, or send the worker's OAuth credentials to another endpoint.
+    // Reject config providers, `file:` URLs and OAuth settings: they could read any file, or send the worker's OAuth credentials to
+    // another endpoint.
     let is_file_url = value.trim().to_ascii_lowercase().starts_with("file:");
     if name.contains(PROVIDERS) || name.contains(".sasl.oauthbearer.") || is_file_url {
         return Err(format!("The setting {name} is allowed only in a worker that runs from a worker file."));

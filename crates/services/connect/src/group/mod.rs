@@ -166,7 +166,8 @@ impl<'a> Membership<'a> {
         sleep(RETRY_INTERVAL).await;
     }
 
-    /// After a kill, the previous process at this address is still a member, and the group would wait for its session to expire.
+    /// Removes this worker's previous process from the group. After a kill it is still a member, and a rebalance would wait for its
+    /// session to expire.
     async fn remove_predecessor(&self) {
         let group_id = self.worker.config.text("group.id").to_owned();
         let members =
@@ -188,7 +189,8 @@ impl<'a> Membership<'a> {
     }
 }
 
-/// Completes when the plan needs a rebalance: the set of tasks has changed, or a lost worker has not returned in time.
+/// Completes when the task assignment needs a rebalance: the set of tasks has changed, or a departed worker has not returned by its
+/// deadline.
 async fn outdated(worker: &Worker, plan: &Plan) {
     let (planned, mut configs) = (plan.all_tasks(), worker.configs.table.state.subscribe());
     let first_deadline_ms = plan.absent.iter().map(|(_, until_ms)| *until_ms).min();

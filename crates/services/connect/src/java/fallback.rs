@@ -1,5 +1,5 @@
-//! Features that a native connector lacks, and for which the Java connector of the same class may run instead; and the
-//! native refusals that also apply on the Java worker.
+//! Decides when a connector falls back to the Java worker because the native connector lacks a feature, and which native validation
+//! errors still apply there.
 
 use headwater_connect_data::{Properties, Setting, Support};
 
@@ -12,8 +12,8 @@ use crate::settings::WorkerConfig;
 
 const STRING_CONVERTER: &str = "org.apache.kafka.connect.storage.StringConverter";
 
-/// Refused settings that only select a feature. A refusal about paths, credentials, access or lost data must never be listed, so a
-/// new refusal does not fall back until it is added here.
+/// Unsupported settings that only select a feature, and so let a connector fall back to the Java worker. Never list a setting that is
+/// rejected because of paths, credentials, access or data loss. Unlisted settings do not fall back.
 const FEATURES: &[&str] = &[
     "batch.key.pattern",
     "binlog.buffer.size",
@@ -65,7 +65,8 @@ const FEATURES: &[&str] = &[
     "xmin.fetch.interval.ms",
 ];
 
-/// Settings for which Java may have more choices, none of them about paths, credentials, access or lost data.
+/// Settings for which the Java connector may accept more values than the native one. None affects paths, credentials, access or data
+/// loss.
 const CHOICES: &[&str] = &[
     "avro.codec",
     "capture.mode",
@@ -89,7 +90,8 @@ const CHOICES: &[&str] = &[
 ];
 const KEY_MODE: &str = "primary.key.mode";
 
-/// JDBC subprotocols of database servers without a native driver. Embedded databases such as H2 must not be listed: their URLs are paths.
+/// JDBC subprotocols of database servers that have no native driver and need the Java connector. Embedded databases such as H2 must not
+/// be listed, because their URLs name local files.
 const DATABASES: &[&str] = &[
     "as400",
     "clickhouse",
@@ -108,10 +110,12 @@ const DATABASES: &[&str] = &[
     "vertica",
 ];
 const URL: &str = "connection.url";
-/// Replaces the URL of such a database, so that the other settings can be validated. It is never connected to.
+/// A substitute for the JDBC URL of a database without a native driver, so that the other settings can be validated. It is never
+/// connected to.
 const SUBSTITUTE_URL: &str = "jdbc:postgresql://database.invalid/unused";
 
-/// Whether a resolved value names one of the [`DATABASES`], or is not a native choice of one of the [`CHOICES`].
+/// Whether a setting has a value that the native connector does not support: a JDBC URL for one of the [`DATABASES`], or an unsupported
+/// value of one of the [`CHOICES`] settings.
 fn is_lacking_value(setting: &Setting, value: &str) -> bool {
     if setting.name == URL {
         let url = value.trim().to_ascii_lowercase();
@@ -140,7 +144,7 @@ pub(super) fn lacking_features<'a>(worker: &WorkerConfig, config: &'a Properties
     config.iter().filter(is_lacking).map(|(name, _)| name.as_str()).collect()
 }
 
-/// Whether lacking features are the only errors.
+/// Whether the configuration's only validation errors are features that the native connector does not support.
 pub(crate) fn lacks_only_features(worker: &WorkerConfig, config: &Properties) -> bool {
     !lacking_features(worker, config).is_empty()
         && !selects(config, "native")
@@ -155,11 +159,11 @@ pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<
     let Some(plugin) = plugin.filter(|_| !selects(config, "java")) else { return Vec::new() };
     let mut rest = without_features(worker, config);
     let classes: Vec<_> = foreign_settings(plugin, &rest).map(|(name, _)| name.clone()).collect();
-    // The class in `x.class` reads the other settings `x.*`.
+    // For an unsupported class in `x.class`, also exclude the settings `x.*` from validation, because that class reads them.
     let is_of_class =
         |name: &str| classes.iter().any(|class| name.starts_with(class.trim_end_matches("class")));
     rest.retain(|name, _| !is_of_class(name) && !is_validated_by_java(name));
-    // The worker's default converters may be Java classes too.
+    // Validate with StringConverter, because the worker's default converters may be Java-only classes too.
     rest.extend(Part::ALL.map(|part| (part.setting().to_owned(), STRING_CONVERTER.to_owned())));
     let mut validation = match Validation::without_io(worker, &rest) {
         Ok(validation) => validation,
@@ -186,13 +190,13 @@ fn without_features(worker: &WorkerConfig, config: &Properties) -> Properties {
     let lacking = lacking_features(worker, config);
     let mut rest = config.clone();
     rest.retain(|name, _| !lacking.contains(&name.as_str()));
-    // Removing these settings would cause other errors.
+    // Substitute supported values for the connection URL and the key mode, because removing them would cause other validation errors.
     for (name, substitute) in [(URL, SUBSTITUTE_URL), (KEY_MODE, "record_key")] {
         if lacking.contains(&name) {
             rest.insert(name.to_owned(), substitute.to_owned());
         }
     }
-    // The settings may lack `name`, because a request can give the connector name in its URL path.
+    // Add a substitute `name` for validation, because a request may give the connector name only in its URL path.
     rest.entry("name".to_owned()).or_insert_with(|| "unnamed".to_owned());
     rest
 }

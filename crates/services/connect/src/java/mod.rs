@@ -7,8 +7,8 @@
 //! | `settings.rs` | its worker file and class path |
 //! | `../rest/java.rs` | which requests go to it, and merged lists |
 //!
-//! The Java worker has a group, a config topic and a status topic of its own, and shares the offsets topic. Only the leader of our
-//! group runs one: Java workers forward requests to each other, which they cannot do from loopback addresses of different machines.
+//! The Java worker has its own group, config topic and status topic, and shares the offsets topic. Only the leader of the native workers
+//! starts one, because Java workers must forward requests to each other, which fails between loopback addresses on different machines.
 
 pub(crate) mod fallback;
 mod process;
@@ -36,11 +36,12 @@ use crate::worker::{Assignment, Worker};
 use process::{Endpoint, Process};
 pub(crate) use settings::{class_path, is_enabled};
 
-/// How long a request waits for the Java worker's start. Shorter than the host's limit, so that the response names the cause.
+/// How long a request waits for the Java worker to start. It is shorter than the HTTP request timeout, so that the error response can
+/// name the cause.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
 /// The request timeout of Kafka Connect's REST server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
-/// How long a read waits for the Java worker's last writes before it uses what it has.
+/// How long a read waits for the Java worker's latest configuration writes before it uses the cached state.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 const HEALTH_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const MIN_RESTART_DELAY: Duration = Duration::from_secs(1);
@@ -49,7 +50,7 @@ const MAX_RESTART_DELAY: Duration = Duration::from_secs(60);
 /// Marks a request that another worker has forwarded, so that it is not forwarded again.
 const FORWARDED: &str = "x-headwater-forwarded";
 
-/// The connector's own settings that name a class that it lacks, such as a partitioner.
+/// The connector settings that name a class that the native connector does not implement, such as a custom partitioner.
 fn foreign_settings(plugin: Plugin, config: &Properties) -> impl Iterator<Item = (&String, &String)> {
     let definition = plugin.connector().config_def();
     config.iter().filter(move |(name, value)| {
@@ -60,7 +61,8 @@ fn foreign_settings(plugin: Plugin, config: &Properties) -> impl Iterator<Item =
     })
 }
 
-/// A path that the built-in connector of this class refuses. The Java worker must not be a way around that refusal.
+/// The error for a file path that the built-in connector of this class rejects, so that the Java worker cannot be used to bypass path
+/// restrictions.
 pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option<String> {
     let connector = worker.plugin(config.get("connector.class")?).ok()?.connector();
     let mut supported = config.clone();
@@ -68,7 +70,8 @@ pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option
         supported.remove(&problem.name);
     }
     let context = headwater_connector_api::Context::new("", 0, worker.files.clone());
-    // A validation may end at its first error, so it is repeated without the settings that have errors.
+    // Repeat the validation, each time without the settings that failed, because it may stop at the first error before it checks a file
+    // path.
     loop {
         let problems = connector.validate(&supported, &context);
         let count = supported.len();
@@ -152,7 +155,7 @@ pub(crate) struct JavaWorker {
     /// A separate HTTP client for the Java worker, because the host's client refuses plain HTTP if the host uses TLS.
     loopback: Peers,
     names: OnceCell<Table<JavaConfigs>>,
-    /// Where the child process responds, or why it does not.
+    /// The Java worker's REST endpoint, or the reason why it is unavailable.
     endpoint: watch::Sender<Result<Endpoint, String>>,
 }
 
@@ -194,7 +197,7 @@ impl JavaWorker {
         self.names.get()?.read(|names| names.0.get(name).cloned())
     }
 
-    /// The class or setting for which a connector needs the Java worker. It is unknown without a config topic.
+    /// The class or setting that makes a connector run in the Java worker. `None` if there is no config topic to read its settings from.
     pub(crate) fn reason(&self, worker: &WorkerConfig, name: &str) -> Option<String> {
         let config = self.config(name)?;
         let selection = selects(&config, "java").then_some(WORKER);
@@ -296,7 +299,8 @@ impl JavaWorker {
         };
         tokio::select! {
             cause = process.ended() => return Err(cause),
-            // The Java worker keeps running while the group has no leader, for example during a broker outage.
+            // Stop the Java worker only when another worker becomes the leader. Keep it running while there is no leader, such as during
+            // a broker outage.
             _ = async { assignment.wait_for(|it| other_leader(worker, it).is_some()).await.is_ok() } => {}
             () = stop.cancelled() => {}
             () = serve => {}

@@ -32,11 +32,11 @@ const LAUNCHER: &str = r#"exec 3<&0 </dev/null
 { read -r _ && kill -TERM $$ && read -r _; rm -rf -- "$0"; kill -KILL 0; } <&3 >/dev/null 2>&1 &
 exec "$@" 3<&- 2>&1"#;
 
-/// At INFO, Kafka logs the settings of connectors.
+/// The Java worker's Log4j configuration. The level is WARN, because at INFO Kafka logs connectors' settings.
 const LOG_SETTINGS: &str = "appender.out.type=Console\nappender.out.name=out\nappender.out.layout.type=PatternLayout\n\
     appender.out.layout.pattern=%p %X{connector.context}%m (%c{1})%n\nrootLogger.level=WARN\nrootLogger.appenderRef.out.ref=out\n";
 
-/// The REST server of one run.
+/// The URL and credentials of the Java worker's REST server.
 #[derive(Clone)]
 pub(super) struct Endpoint {
     pub url: String,
@@ -58,7 +58,8 @@ impl Process {
         initial: &[NewConnector],
     ) -> io::Result<Self> {
         let mut command = java_command(config)?;
-        // If another process takes the port first, this run fails and the next one has another port.
+        // Pick a free loopback port. If another process binds it before the JVM does, this start fails and the next one picks another
+        // port.
         let url = format!("http://{}", TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?);
         let extensions = format!("{AUTHENTICATION_PACKAGE}.BasicAuthSecurityRestExtension");
         file.extend(properties([("listeners", url.as_str()), ("rest.extension.classes", &extensions)]));
@@ -131,7 +132,7 @@ fn java_command(config: &WorkerConfig) -> io::Result<Vec<String>> {
     let mut command = vec![config.text("java.command").to_owned()];
     command.extend(config.text("java.options").split_whitespace().map(str::to_owned));
     if config.is_restricted() {
-        // Otherwise a connector's own settings could define a provider that reads any file.
+        // Disable automatic config providers, because a connector's own settings could define one that reads any file.
         command.push("-Dorg.apache.kafka.automatic.config.providers=none".to_owned());
     }
     command.extend([
@@ -173,7 +174,8 @@ fn write_files(
     Ok(arguments)
 }
 
-/// Two processes cannot share an offsets file. The Java worker's starts as a copy, which has the offsets of an earlier Java worker.
+/// Copies the native worker's offsets file for the Java worker if it has none, because two processes cannot share one. The copy includes
+/// the offsets of any earlier Java worker.
 fn inherit_offsets(ours: &Path, its: &Path) -> io::Result<()> {
     if ours.exists() && !its.exists() {
         let partial = its.with_added_extension("tmp");

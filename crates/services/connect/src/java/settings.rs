@@ -1,4 +1,4 @@
-//! The Java worker's settings and class path, from ours.
+//! Derives the Java worker's settings and class path from the native worker's settings.
 
 use std::path::PathBuf;
 
@@ -9,9 +9,10 @@ use crate::config::ROLES;
 use crate::config::variables::provider_settings;
 use crate::settings::{Mode, WorkerConfig};
 
-/// The jars that must be among Kafka's. Without the second, the Java worker's port would have no password.
+/// Name prefixes of the Kafka jars that the Java worker requires. Without the basic authentication extension, its REST port would have no
+/// password.
 const REQUIRED_JARS: [&str; 2] = ["connect-runtime-", "connect-basic-auth-extension-"];
-/// Settings that the Java worker gets as they are, with those that have their name as a prefix.
+/// Worker settings that are passed unchanged to the Java worker, together with all settings that have one of these names as a prefix.
 const SHARED: [&str; 20] = [
     "plugin.path",
     "plugin.discovery",
@@ -39,13 +40,15 @@ pub(crate) fn is_enabled(config: &WorkerConfig) -> bool {
     !config.settings.list("plugin.path").is_empty() && !config.text("kafka.libs").is_empty()
 }
 
-/// The Java worker's counterpart of our group, config topic, status topic or offsets file.
+/// The name of the Java worker's group, config topic, status topic or offsets file: the `java.worker.` override of `setting`, or else the
+/// native worker's value with the suffix `-java`.
 pub(super) fn own_name(config: &WorkerConfig, setting: &str) -> String {
     let configured = config.settings.with_prefix("java.worker.").remove(setting);
     configured.unwrap_or_else(|| format!("{}-java", config.text(setting)))
 }
 
-/// Kafka's jars. As in Kafka's scripts, the file connectors are left out: they would read and write any file.
+/// The Java worker's class path: the jars in Kafka's `libs` directory. As in Kafka's scripts, the file connectors are excluded, because
+/// they can read and write any file.
 ///
 /// # Errors
 /// A sentence that names the setting.
@@ -71,7 +74,8 @@ pub(crate) fn class_path(config: &WorkerConfig) -> Result<Vec<PathBuf>, String> 
 
 /// The Java worker's settings, except those of its REST server. `client` has the properties of our own clients.
 pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: usize) -> Properties {
-    // Kafka's tasks do not inherit the worker's security settings, and ours do.
+    // Copy the client settings under each client prefix, because Java tasks, unlike native ones, do not inherit the worker's security
+    // settings.
     let mut file = client.clone();
     for role in ROLES {
         let inherited = client.iter().filter(|(name, _)| *name != "client.id");
@@ -81,9 +85,10 @@ pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: u
     // rebalance delay, so that a restarted worker does not wait for its previous process.
     file.extend(properties([("producer.batch.size", "262144"), ("scheduled.rebalance.max.delay.ms", "0")]));
     if config.is_exactly_once() {
-        // As for native sinks. Kafka's default would deliver the aborted records of our sources.
+        // Use `read_committed`, as native sinks do. Kafka's default would deliver the aborted records of exactly-once sources.
         file.insert("consumer.isolation.level".to_owned(), "read_committed".to_owned());
-        // With `transaction.boundary=interval`, a transaction lasts 60 s by default, which is also the producer's default timeout.
+        // Raise the transaction timeout: with `transaction.boundary=interval`, a transaction lasts 60 s by default, which equals the
+        // producer's default timeout.
         file.insert("producer.transaction.timeout.ms".to_owned(), "120000".to_owned());
     }
     for name in SHARED {
@@ -120,7 +125,7 @@ pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: u
     file
 }
 
-/// A setting of any type as a worker file has it; `None` if it is not set or empty.
+/// Formats a setting's value for a worker properties file; `None` if it is unset or empty.
 fn text(config: &WorkerConfig, name: &str) -> Option<String> {
     Some(config.settings.value(name).to_string()).filter(|text| !text.is_empty())
 }

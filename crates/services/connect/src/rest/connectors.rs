@@ -113,7 +113,7 @@ pub(super) async fn put(
     store(&instance, &connector, &nulls, &parameters, |_| Ok(())).await
 }
 
-/// A null value removes a setting.
+/// Handles a PATCH of a connector's configuration. A null value removes the setting.
 pub(super) async fn patch(
     instance: State,
     Path(name): Path<String>,
@@ -175,7 +175,7 @@ async fn store(
     })
 }
 
-/// The connector once it has task configurations, or after a short time without.
+/// Waits briefly for the connector's task configurations, then returns the stored connector with or without them.
 async fn configured(worker: &Worker, name: &str) -> Option<StoredConnector> {
     let mut configs = worker.configs.table.state.subscribe();
     let is_pending = |it: &StoredConnector| {
@@ -256,7 +256,8 @@ pub(super) fn plugin(worker: &WorkerConfig, config: &Properties) -> Option<Plugi
     worker.plugin(config.get("connector.class")?).ok()
 }
 
-/// As in Kafka, passwords are in clear, so that a client can write a configuration back. `?redact=true` hides them.
+/// A connector's configuration for a REST response. As in Kafka, passwords are in clear text, so that a client can write the
+/// configuration back. `?redact=true` hides them.
 fn shown(worker: &WorkerConfig, config: &Properties, parameters: &Parameters) -> Properties {
     if parameters.flag("redact") != Some(true) {
         return config.clone();

@@ -1,7 +1,7 @@
 //! Routes a request, after its authorization, to this worker or to the Java worker, and merges their lists.
 //!
-//! A connector stays with the worker that has its name. A new one goes to the Java worker if this worker lacks one of its classes, or
-//! a feature that the Java connector has.
+//! A request for an existing connector goes to the worker, native or Java, that has it. A new connector goes to the Java worker if it
+//! needs a class or a feature that the native worker lacks.
 //!
 //! The Java worker's responses are edited as JSON values, so that they keep the fields that our structs lack.
 
@@ -47,7 +47,7 @@ pub(super) async fn route(
         return Ok(next.run(request).await);
     };
     let (parts, body) = request.into_parts();
-    // The host has read the body, within its limit.
+    // No size limit is needed here, because the service host has already read the body within its own limit.
     let body = to_bytes(body, usize::MAX).await.map_err(|error| bad_request(error.to_string()))?;
     let routing =
         Routing { instance: &instance, java, worker: instance.opened().await?, parts, body, parameters };
@@ -102,7 +102,8 @@ fn is_class_name(name: &str) -> bool {
     name.starts_with(char::is_alphabetic) && name.chars().all(|it| it.is_alphanumeric() || "._$".contains(it))
 }
 
-/// The part of a setting's definition that redaction needs. A plugin's null in another field must not reveal a password.
+/// The name and type of a setting's definition, as needed for redaction. Other fields are ignored, so that a null in one cannot fail
+/// parsing and leave a password visible.
 #[derive(Deserialize)]
 struct TypedSetting {
     name: String,
@@ -120,7 +121,8 @@ struct Routing<'a> {
 }
 
 impl Routing<'_> {
-    /// The settings at a JSON pointer into the body. A malformed body is never forwarded, because it cannot be checked.
+    /// Reads the connector settings at a JSON pointer in the request body; `None` if the body is malformed. Such a request cannot be
+    /// checked, so it is never forwarded to the Java worker.
     fn config(&self, pointer: &str) -> Option<Properties> {
         let json: Value = serde_json::from_slice(&self.body).ok()?;
         Some(texts(json.pointer(pointer)?).ok()?.0)
@@ -209,19 +211,20 @@ impl Routing<'_> {
         }
     }
 
-    /// Creates or changes a Java connector, unless the native worker refuses the settings that it would then have.
+    /// Forwards a request that creates or changes a connector to the Java worker, unless the native worker rejects the resulting
+    /// configuration.
     async fn forward_settings(&self, given: &Properties) -> Result<Response> {
         let stored = self.stored_config().await?;
         let mut config = Properties::new();
         if self.parts.method == Method::PATCH {
-            // A patch removes the settings that are null in it.
+            // Keep only the stored settings that the PATCH body does not mention, so that a null value removes a setting.
             let patch: Value = serde_json::from_slice(&self.body).unwrap_or_default();
             config.extend(stored.clone().into_iter().filter(|(name, _)| patch.get(name).is_none()));
         }
         config.extend(given.clone());
         self.check_restrictions(&config)?;
         let mut refusals = fallback::refusals(&self.instance.config, &config).await;
-        // A connector that already runs with a refused setting can still get a new password.
+        // Ignore validation errors that the stored configuration already has, so that a running connector can still get a new password.
         if !refusals.is_empty() {
             let known = fallback::refusals(&self.instance.config, &stored).await;
             refusals.retain(|refusal| !known.contains(refusal));
@@ -235,7 +238,8 @@ impl Routing<'_> {
         )))
     }
 
-    /// A worker that restricts files applies its checks of variables and client settings to the Java worker's connectors too.
+    /// If this worker restricts file access, applies its checks of config variables and client settings to a connector that will run in
+    /// the Java worker.
     fn check_restrictions(&self, config: &Properties) -> Result<()> {
         if self.instance.config.is_restricted() {
             let (resolved, problems) = variables::resolve(&self.instance.config, config);
@@ -243,7 +247,7 @@ impl Routing<'_> {
             if let Some(message) = problem.or_else(|| refused_path(&self.instance.config, &resolved)) {
                 return Err(bad_request(message));
             }
-            // The Java worker would send its credentials to the overriding bootstrap servers.
+            // Reject overridden bootstrap servers, because the Java worker would send its credentials to them.
             if let Some(name) = config.keys().find(|name| name.contains(".override.bootstrap.")) {
                 return Err(bad_request(format!(
                     "A Java connector may have {name} only in a worker that runs from a worker file."
@@ -310,7 +314,8 @@ impl Routing<'_> {
                     }
                 }
                 Value::Object(fields) => {
-                    // In a list, `config` may also be a connector's name.
+                    // Treat `config` as a configuration only if it is a flat object, because in a connector listing it may be a
+                    // connector's name.
                     let is_flat = |value: &Value| {
                         value.as_object().is_some_and(|it| !it.values().any(Value::is_object))
                     };
@@ -380,7 +385,8 @@ impl Routing<'_> {
         Ok(Json(merged).into_response())
     }
 
-    /// A connector's entry while the Java worker is down. Leaving it out would say that it does not exist.
+    /// An UNASSIGNED listing entry for a Java connector while the Java worker is down. Omitting it would imply that the connector does
+    /// not exist.
     fn unassigned(&self, name: &str) -> Value {
         let expands = |part| self.parameters.all("expand").any(|it| it == part);
         let connector = BasicRunStatus {
@@ -400,7 +406,8 @@ impl Routing<'_> {
         })
     }
 
-    /// A class that both workers have is listed once, as ours, because that is where its connectors run.
+    /// Merges the plugin lists of the native and the Java worker. A class that both have is listed once, as native, because its
+    /// connectors run there.
     async fn list_plugins(&self, next: Next) -> Result<Response> {
         let mut plugins = match self.native_json(next).await {
             Ok(Value::Array(plugins)) => plugins,

@@ -60,10 +60,10 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
     ];
     let mut router = Router::new().route("/", get(admin::root));
     for (path, methods) in routes {
-        // Kafka accepts a trailing slash, and tutorials use it.
+        // Also register each route with a trailing slash, which Kafka accepts and tutorials use.
         router = router.route(&format!("{path}/"), methods.clone()).route(path, methods);
     }
-    // The last layer runs first.
+    // Authorize before routing to the Java worker: the layer that is added last runs first.
     router
         .route_layer(from_fn_with_state(Arc::clone(&instance), java::route))
         .route_layer(from_fn(authorize))
@@ -123,7 +123,8 @@ fn json_body(body: &Bytes) -> Result<Value> {
         .map_err(|error| bad_request(format!("The request body is not valid JSON: {error}.")))
 }
 
-/// A connector with the worker that knows it. `missing` is the message of the 404, which differs among Kafka's endpoints.
+/// Looks up a stored connector, and returns it with the worker. `missing` builds the 404 error, whose message differs among Kafka's
+/// endpoints.
 async fn find(
     instance: &Arc<Instance>,
     name: &str,

@@ -75,7 +75,7 @@ pub(super) async fn alter(
     let request = request.ok_or_else(|| {
         bad_request("Partitions / offsets need to be provided for an alter offsets request")
     })?;
-    // An item that is not an object is refused later, with the message for a source or for a sink.
+    // Treat an offset entry that is not a JSON object as empty. It is rejected later, with a source- or sink-specific message.
     let changes: Vec<_> = request.offsets.iter().map(|it| from_object(it).unwrap_or_default()).collect();
     modify(&instance, &name, Some(&changes)).await
 }
@@ -84,7 +84,7 @@ pub(super) async fn reset(instance: State, Path(name): Path<String>) -> Result<J
     modify(&instance, &name, None).await
 }
 
-/// Without `changes`, all offsets are reset.
+/// Alters a stopped connector's offsets, or resets them all if `changes` is `None`.
 async fn modify(
     instance: &Arc<Instance>,
     name: &str,
@@ -100,7 +100,8 @@ async fn modify(
     let worker = instance.for_writing().await?;
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(server_error)?;
     await_stopped_tasks(&worker, name).await;
-    // Only a source can keep offsets in its external system.
+    // Only source connectors can store offsets in an external system, so a sink's offsets are completely changed once its consumer group
+    // is updated.
     let outcome = match connector.plugin {
         Plugin::Source(source) => {
             modify_source(&worker, &connector, source, changes.map(source_changes).transpose()?).await

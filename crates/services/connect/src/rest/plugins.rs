@@ -120,7 +120,7 @@ pub(super) async fn validation(
     Ok(validation)
 }
 
-/// The settings that a form offers.
+/// The supported settings of a plugin, excluding name patterns, as listed for configuration forms.
 fn listed(definition: &ConfigDef) -> impl Iterator<Item = &Setting> {
     definition.settings().iter().filter(|setting| setting.support == Support::Obeyed && !setting.is_pattern())
 }

@@ -86,11 +86,11 @@ async fn add_java_connectors(
     let headers =
         HeaderMap::from_iter(instance.context.own_authorization().map(|it| (header::AUTHORIZATION, it)));
     let mut listing: Listing = get(java, worker, &headers, "/connectors?expand=status&expand=info").await?;
-    // A request that is forwarded to the leader lists the native connectors too.
+    // Remove the native connectors from the listing, which includes them if the request was forwarded to the leader.
     worker.configs.table.read(|configs| listing.retain(|name, _| !configs.connectors.contains_key(name)));
     for (name, connector) in listing {
         let path = format!("/connectors/{}/topics", headwater_http::percent_encode(&name));
-        // Topic tracking can be disabled.
+        // Treat an error as an empty topic list, because topic tracking may be disabled.
         let mut used: BTreeMap<String, ActiveTopics> =
             get(java, worker, &headers, &path).await.unwrap_or_default();
         report.add_connector(&connector, used.remove(&name).unwrap_or_default().topics);

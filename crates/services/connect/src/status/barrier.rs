@@ -1,4 +1,4 @@
-//! Stops a source task at a moment when it has caught up with its database and Kafka has all its records.
+//! Pauses a source task for a verification, at a point when it has caught up with its database and all its records are in Kafka.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -12,14 +12,15 @@ use super::LiveStatus;
 use crate::pipeline::EncodedRecords;
 use crate::store::statuses::RunState;
 
-/// The longest pause of a task. It then continues, and accepts no records from the verification.
+/// The longest time that a verification may pause a source task. After that the task resumes and rejects the verification's repair
+/// records.
 const MAX_STOP: Duration = Duration::from_secs(30);
 const STATE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Records, and the channel for the outcome of their write.
+/// Repair records for a paused source task to produce, and the channel for the result.
 type Write = (EncodedRecords, oneshot::Sender<Result<()>>);
 
-/// A verification's request to pause, as the source task receives it.
+/// A request that a source task pause, so that its tables can be verified against their topics. The task replies with a [`Barrier`].
 pub(crate) struct BarrierRequest(oneshot::Sender<Barrier>);
 
 impl BarrierRequest {
@@ -27,7 +28,8 @@ impl BarrierRequest {
         self.0.is_closed()
     }
 
-    /// Returns when the task may continue, with any records that it must write first.
+    /// Tells the verification that the source task is paused at `position`. Returns when the task may resume, with any repair records
+    /// that it must produce first.
     pub(crate) async fn grant(self, position: Fields) -> Option<Write> {
         let (sender, receiver) = oneshot::channel();
         self.0.send(Barrier { position, writes: sender }).ok()?;
@@ -35,9 +37,9 @@ impl BarrierRequest {
     }
 }
 
-/// The verification's side. The task continues when it is dropped.
+/// A verification's handle to a paused source task. Dropping it resumes the task.
 pub(crate) struct Barrier {
-    /// The end position that the task has reached.
+    /// The position in the source system that the task had caught up to when it paused at this barrier.
     pub position: Fields,
     writes: oneshot::Sender<Write>,
 }

@@ -30,7 +30,7 @@ struct LiveState {
     skipped_record: Option<RecordLocation>,
     failed_record: Option<RecordLocation>,
     secrets: Secrets,
-    /// The topics that were used since the last round.
+    /// The topics that the task has used since the status publisher last collected them.
     topics: BTreeSet<Arc<str>>,
     awaits_config: bool,
 }
@@ -92,7 +92,7 @@ impl LiveStatus {
         self.lock().topics.insert(Arc::clone(topic));
     }
 
-    /// The topics that were used since the last call.
+    /// Returns and clears the set of topics that the task has used since the previous call.
     pub(crate) fn take_topics(&self) -> BTreeSet<Arc<str>> {
         std::mem::take(&mut self.lock().topics)
     }

@@ -1,4 +1,4 @@
-//! The state that a verification shares with its task and with the REST API.
+//! The report and pause request that a table verification shares with the connector task and the REST API.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -24,7 +24,8 @@ use super::{State, Table, TaskId, json_entry};
 
 /// How often a write is repeated after other workers' writes came first.
 const MAX_ATTEMPTS: u32 = 20;
-/// A retry fences the other worker's write. Without a growing delay, two workers with slow brokers would keep fencing each other.
+/// The initial backoff for retrying a config topic write. A retry fences the other worker's write, so without a growing delay, two
+/// workers with slow brokers would keep fencing each other.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(4);
 
@@ -37,7 +38,8 @@ pub(crate) enum TargetState {
     Stopped,
 }
 
-/// A connector. Versions count this worker's records of the topic, and mean nothing to other workers.
+/// A connector's state from the config topic. Its versions count the records that this worker has read, and are not comparable across
+/// workers.
 #[derive(Clone, Default)]
 pub(crate) struct StoredConnector {
     pub config: Arc<Properties>,
@@ -48,17 +50,17 @@ pub(crate) struct StoredConnector {
     /// The `config` from which the tasks were made.
     pub applied_config: Arc<Properties>,
     pub tasks_version: u64,
-    /// No `tasks-fencing` record has followed the last commit.
+    /// Whether the latest commit of task configurations has no `tasks-fencing` record yet, so old producers may still need fencing.
     pub awaits_fencing: bool,
 }
 
-/// The value of `restart-connector-N`.
+/// A connector restart request, as stored in a `restart-connector-<name>` record of the config topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", default)]
 pub(crate) struct Restart {
     pub include_tasks: bool,
     pub only_failed: bool,
-    /// Our addition: only this task restarts.
+    /// A Headwater extension of the restart request: if set, only this task restarts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub task: Option<u32>,
 }
@@ -81,11 +83,13 @@ pub(crate) enum Request {
 #[derive(Default)]
 pub(crate) struct Configs {
     pub connectors: BTreeMap<String, StoredConnector>,
-    /// How many tasks may have transactional producers. It outlives its connector.
+    /// For each connector, the number of tasks that may have transactional producers to fence. An entry remains after its connector is
+    /// deleted.
     pub task_counts: BTreeMap<String, u32>,
     /// Restart and log level requests that the herder has not handled yet.
     pub requests: Vec<Request>,
-    /// A target state may precede its connector.
+    /// Target states by connector name. They are kept separately, because a target state record may precede its connector's
+    /// configuration.
     targets: BTreeMap<String, TargetState>,
     uncommitted: BTreeMap<String, BTreeMap<u32, Properties>>,
     version: u64,
@@ -171,12 +175,12 @@ impl State for Configs {
             let level = value["level"].as_str()?.to_owned();
             self.requests.push(Request::LogLevel { logger: logger.to_owned(), level });
         }
-        // Java workers also write `session-key`, with which they sign requests to each other.
+        // Ignore other keys, such as `session-key`, with which Java workers sign requests to each other.
         Some(())
     }
 }
 
-/// Java workers store null values of task configurations; they are left out.
+/// Parses the `properties` of a config topic record, skipping the null values that Java workers store in task configurations.
 pub(crate) fn properties(value: &Value) -> Option<Properties> {
     let texts = value["properties"].as_object()?.iter();
     Some(texts.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect())

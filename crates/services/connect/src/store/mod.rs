@@ -27,7 +27,7 @@ impl TaskId {
         Self { connector: connector.to_owned(), task }
     }
 
-    /// Reads `CONNECTOR-TASK`.
+    /// Parses a task id of the form `<connector name>-<task number>`.
     fn parse(text: &str) -> Option<Self> {
         let (connector, task) = text.rsplit_once('-')?;
         Some(Self::new(connector, task.parse().ok()?))
@@ -70,7 +70,7 @@ impl<S: State> Table<S> {
         read(&self.state.borrow())
     }
 
-    /// Waits until the state has every write that any worker has completed.
+    /// Reads the backing topic to its end, so that the in-memory state includes every write that any worker has completed.
     pub(crate) async fn refresh(&self) -> Result<()> {
         match &self.log {
             Some(log) => log.read_to_end().await,
@@ -78,7 +78,7 @@ impl<S: State> Table<S> {
         }
     }
 
-    /// Returns when the entries are durable and applied.
+    /// Writes entries to the storage topic, if there is one, and waits until they are durable and applied to the in-memory state.
     pub(crate) async fn write(&self, entries: Vec<LogEntry>) -> Result<()> {
         match &self.log {
             Some(log) if !entries.is_empty() => drop(log.write_all(entries).await?),
@@ -97,7 +97,7 @@ fn apply<S: State>(state: &watch::Sender<S>, key: &[u8], value: Option<&[u8]>) {
     });
 }
 
-/// The log of a topic with the worker's `KIND.storage.*` settings; `kind` is `config`, `offset` or `status`.
+/// Configures one of Connect's internal topics from the worker's `<kind>.storage.*` settings; `kind` is `config`, `offset` or `status`.
 pub(crate) fn topic(base: &BaseConfig, config: &WorkerConfig, kind: &str, name: &str) -> TopicLogBuilder {
     const NOT_OF_TOPIC: [&str; 5] =
         ["topic", "partitions", "replication.factor", "file.filename", "cleanup.policy"];

@@ -7,18 +7,18 @@ use std::path::Path;
 
 pub(super) type Entries = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// The stream's header and the class description of `HashMap`.
+/// The first bytes of a Connect offset file: the Java serialization stream header and the class descriptor of `java.util.HashMap`.
 const MAP: &[u8] =
     b"\xac\xed\0\x05sr\0\x11java.util.HashMap\x05\x07\xda\xc1\xc3\x16\x60\xd1\x03\0\x02F\0\x0aloadFactorI\0\x09thresholdxp";
-/// A load factor of 0.75, a threshold of 12, and a block with 16 buckets, whose second half is the number of entries.
+/// The serialized fields of a Java `HashMap`: a load factor of 0.75, a threshold of 12, and 16 buckets. The number of entries follows.
 const FIELDS: &[u8] = b"\x3f\x40\0\0\0\0\0\x0cw\x08\0\0\0\x10";
-/// The first array has the class description of `byte[]`, and later ones refer to it.
+/// The header of the first serialized `byte[]`. It contains the class description, to which later arrays refer.
 const FIRST_ARRAY: &[u8] = b"ur\0\x02[B\xac\xf3\x17\xf8\x06\x08\x54\xe0\x02\0\0xp";
 const LATER_ARRAY: &[u8] = b"uq\0\x7e\0\x02";
 const NULL: &[u8] = b"p";
 const END: &[u8] = b"x";
 
-/// A missing or empty file has no entries.
+/// Reads the offsets file. A missing or empty file has no entries.
 pub(super) fn load(path: &Path) -> io::Result<Entries> {
     match fs::read(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Entries::new()),
@@ -53,7 +53,7 @@ fn decode(bytes: &[u8]) -> Option<Entries> {
     let (count, mut rest) = bytes.strip_prefix(MAP)?.get(FIELDS.len()..)?.split_first_chunk()?;
     let mut entries = Entries::new();
     for _ in 0..u32::from_be_bytes(*count) {
-        // A null value is an offset that was reset.
+        // Skip entries with a null value, which are offsets that were reset.
         if let (Some(key), Some(value)) = (array(&mut rest)?, array(&mut rest)?) {
             entries.insert(key.to_vec(), value.to_vec());
         }

@@ -42,10 +42,11 @@ impl State for Offsets {
 
 /// An offsets topic, or the offsets file of a standalone worker.
 pub(crate) struct OffsetStore {
-    /// A topic is read at its first use. The read waits for open transactions, so a task must first fence its killed predecessor.
+    /// The stored offsets, read from the topic at first use. The read waits for open transactions, so a task must first fence its killed
+    /// predecessor.
     table: OnceCell<Table<Offsets>>,
     topic: Option<(String, TopicLogBuilder)>,
-    /// The file with all its entries, also those that we cannot parse.
+    /// The path and all entries of the source offsets file, including entries that cannot be parsed.
     file: Option<Arc<Mutex<(PathBuf, offset_file::Entries)>>>,
 }
 
@@ -66,7 +67,7 @@ impl OffsetStore {
         self.topic.as_ref().map_or("", |(name, _)| name)
     }
 
-    /// The first call creates, verifies and reads the topic.
+    /// Returns the offsets table. The first call creates, verifies and reads the offsets topic.
     pub(crate) async fn table(&self) -> Result<&Table<Offsets>> {
         let open = || Table::open(self.topic.as_ref().expect("a file's table is set").1.clone());
         self.table.get_or_try_init(open).await.map_err(connect_error)
@@ -133,7 +134,7 @@ pub(crate) struct ConnectorOffsets {
 }
 
 impl ConnectorOffsets {
-    /// The store that a transaction writes to.
+    /// The offset store that transactions write to: the connector's own topic if it has one, otherwise the worker's store.
     pub(crate) fn primary(&self) -> &OffsetStore {
         self.own.as_ref().unwrap_or(&self.of_worker)
     }
@@ -151,7 +152,7 @@ impl ConnectorOffsets {
         self.mirror(offsets).await
     }
 
-    /// Copies what was written to the connector's own topic into the worker's.
+    /// If the connector has its own offsets topic, also writes these source offsets to the worker's global offsets topic.
     pub(crate) async fn mirror(&self, offsets: &SourceOffsets) -> Result<()> {
         match self.own {
             Some(_) => self.of_worker.write(&self.connector, offsets).await,

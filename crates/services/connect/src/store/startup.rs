@@ -1,4 +1,5 @@
-//! Opens the topics in which a killed worker may have left a transaction. A read to the end would wait for that transaction's timeout.
+//! Opens Connect's internal topics at startup, allowing for a transaction that a killed worker left open. A plain read to the end would
+//! wait for that transaction's timeout.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,11 +15,11 @@ use super::offsets::OffsetStore;
 
 /// How long the start waits for an existing offsets topic, so that it reports wrong settings and missing permissions.
 const OFFSETS_WAIT: Duration = Duration::from_secs(1);
-/// A write to the config topic that stays open for this long has lost its writer.
+/// How long a config topic transaction may stay open before it is considered abandoned and is aborted.
 const ABANDONED_AFTER: Duration = Duration::from_secs(3);
 
-/// Starts to read the offsets topic. The worker need not wait for the end: each task does, after the group has assigned it and it has
-/// fenced its predecessor. So no task of a live worker is fenced.
+/// Starts reading the source offsets topic without requiring the worker to reach its end. Each task waits for that itself, after it has
+/// been assigned and has fenced its predecessor, so startup fences no task of a running worker.
 pub(crate) async fn prepare_offsets(store: &Arc<OffsetStore>, admin: &SharedAdmin) -> Result<()> {
     let reader = Arc::clone(store);
     let read = tokio::spawn(async move { reader.table().await.map(drop) });
@@ -34,7 +35,8 @@ pub(crate) async fn prepare_offsets(store: &Arc<OffsetStore>, admin: &SharedAdmi
     }
 }
 
-/// Reads the config topic, and aborts an abandoned write. All workers share `transactional_id`, and one that is fenced writes again.
+/// Loads Connect's config topic, aborting any transaction that a worker has left open there. All workers share `transactional_id`; a live
+/// worker that this fences retries its write.
 pub(crate) async fn open_configs(
     log: TopicLogBuilder,
     admin: &SharedAdmin,
@@ -54,7 +56,8 @@ pub(crate) async fn open_configs(
     }
 }
 
-/// Returns the start time of the open transaction, if there is one.
+/// Fences the config topic's writer if the transaction that started at `earlier` is still open. Returns the start time of the open
+/// transaction, if any.
 async fn fence_if_open_since(admin: &SharedAdmin, ids: Vec<String>, earlier: Option<i64>) -> Option<i64> {
     let check = admin.run(async move |admin| {
         let described = admin.describe_transactions(&ids).await.into_iter().next()?.1.ok()?;

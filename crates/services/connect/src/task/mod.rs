@@ -34,7 +34,8 @@ use crate::worker::Worker;
 
 /// How long a connector's `stop` may take.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long an attempt without records must run before its outage counts as over. Its first polls may precede the failing step.
+/// How long a restarted task must poll without records or errors before its outage counts as over. Its first polls may precede the step
+/// that fails.
 const IDLE_RECOVERY: Duration = Duration::from_secs(3);
 
 /// The herder's command to a task.
@@ -48,7 +49,7 @@ pub(crate) enum Command {
 pub(crate) struct Task {
     pub worker: Arc<Worker>,
     pub id: TaskId,
-    /// The `tasks_version` of these configurations.
+    /// The version (`tasks_version`) of the connector's task configurations that this task runs with.
     pub version: u64,
     pub connector_config: Arc<Properties>,
     pub task_config: Properties,
@@ -81,7 +82,7 @@ impl Task {
         let mut backoff = Backoff::default();
         let mut throttle = sink::PutThrottle::new();
         while self.command() != Command::Stop {
-            // Variables are read again for each attempt, so that a changed password takes effect.
+            // Resolve the configuration's variables again for each attempt to run the task, so that a changed password takes effect.
             let connector = ConnectorConfig::read(&self.worker.config, &self.connector_config)?;
             self.status.set_secrets(connector.secrets.clone());
             self.status.context.set_progress(None);
@@ -134,7 +135,8 @@ async fn stop_requested(command: &mut watch::Receiver<Command>) {
     let _ = command.wait_for(|command| *command == Command::Stop).await;
 }
 
-/// One connection of a task to its external system. It ends with `Ok` to stop or to start again at once.
+/// One run of a task, from connecting to its external system until it stops or fails. Ending with `Ok` means a stop or an immediate
+/// restart.
 struct Attempt<'a> {
     task: &'a Task,
     connector: &'a ConnectorConfig,
@@ -147,7 +149,8 @@ struct Attempt<'a> {
 }
 
 impl Attempt<'_> {
-    /// The connector's `start` has returned.
+    /// Records that the connector task has started. This ends an outage, unless the task has already failed after a start during that
+    /// outage.
     fn note_start(&mut self) {
         tracing::info!("the task has started");
         self.has_started = true;
@@ -161,7 +164,7 @@ impl Attempt<'_> {
         self.backoff.reset(&self.task.status);
     }
 
-    /// A poll has succeeded, and there is nothing to write.
+    /// Records a successful poll without records. An outage counts as over after such polls have continued for `IDLE_RECOVERY`.
     fn note_idle(&mut self) {
         if self.idle_since.get_or_insert_with(Instant::now).elapsed() >= IDLE_RECOVERY
             && !self.is_connector_retrying
@@ -170,12 +173,13 @@ impl Attempt<'_> {
         }
     }
 
-    /// Shows an outage that the connector retries by itself, and fails after `errors.retry.timeout`.
+    /// Reports in the task's status an outage that the connector is retrying internally. Fails once the outage exceeds
+    /// `errors.retry.timeout`.
     fn observe_connector(&mut self) -> Result<()> {
         let cause = self.task.status.context.retrying();
         let was_retrying = std::mem::replace(&mut self.is_connector_retrying, cause.is_some());
         match cause {
-            // A paused task makes no attempts.
+            // Count the outage only while the task runs, because a paused task does not retry.
             Some(cause) if self.task.command() == Command::Run => {
                 self.backoff.note_outage(self.connector, &cause, &self.task.status, Instant::now())?
             }
@@ -224,6 +228,6 @@ impl Attempt<'_> {
 }
 
 async fn stop_in_time(stop: impl Future<Output = ()>) {
-    // The connector's task is dropped next, which closes its connections.
+    // Ignore a timeout of `stop`: the connector's task is dropped next, which closes its connections.
     let _ = timeout(STOP_TIMEOUT, stop).await;
 }

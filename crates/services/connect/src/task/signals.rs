@@ -24,7 +24,7 @@ const METADATA_INTERVAL: Duration = Duration::from_secs(30);
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Position {
     topic_id: String,
-    /// The next offset of each partition.
+    /// The next offset to read in each partition of the signal topic.
     offsets: BTreeMap<i32, i64>,
 }
 
@@ -99,13 +99,13 @@ impl Reader {
         }
     }
 
-    /// Returns when the assignment must be renewed.
+    /// Reads signals and passes them to the task. Returns when the consumer's partition assignment must be refreshed.
     async fn read(&mut self) -> headwater_client::Result<()> {
         self.assign().await?;
         let started = Instant::now();
         while started.elapsed() < METADATA_INTERVAL {
             let batch = self.consumer.poll_batch(POLL_TIMEOUT).await?;
-            // Offsets of a recreated topic must not be stored with the old id.
+            // Discard the batch if the signal topic was recreated, so that its offsets are not stored with the old topic id.
             if !batch.is_empty()
                 && self.admin.describe_topic(&self.topic.name).await?.id.to_string() != self.position.topic_id
             {
@@ -126,7 +126,7 @@ impl Reader {
                         value: value.to_vec(),
                         position: serde_json::json!(self.position).to_string(),
                     };
-                    // The send fails only after the task has ended.
+                    // Ignore a send error, which only means that the source task has ended.
                     let _ = self.sender.send(signal).await;
                 }
             }

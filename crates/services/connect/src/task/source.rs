@@ -33,7 +33,8 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         let offsets = Arc::new(worker.connector_offsets(attempt.connector)?);
         let writer = Writer::start(attempt, Arc::clone(&offsets)).await?;
         if worker.config.is_exactly_once() {
-            // The leader may have fenced this generation of tasks before the writer got its epoch.
+            // Check that this task configuration is still current, because the leader may have fenced its generation before this producer
+            // got its epoch.
             worker.configs.table.refresh().await.map_err(connect_error)?;
             let version =
                 worker.configs.table.read(|it| Some(it.connectors.get(&task.id.connector)?.tasks_version));
@@ -68,7 +69,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     outcome.and(drained)
 }
 
-/// A connector's task, which gets no call but `stop` after an error.
+/// Wraps a source task so that, after it has returned an error, only its `stop` method is called.
 struct GuardedTask {
     task: Box<dyn SourceTask>,
     has_failed: bool,
@@ -80,7 +81,7 @@ impl GuardedTask {
         outcome
     }
 
-    /// Waits for Kafka, and keeps the external system's connection alive meanwhile.
+    /// Awaits the Kafka operation `work`, periodically sending keep-alives on the source's connection to its external system.
     async fn wait<T>(&mut self, work: impl Future<Output = T>) -> Result<T> {
         let mut work = pin!(work);
         loop {
@@ -117,7 +118,7 @@ struct Running<'a, 'b> {
     /// Whether this attempt has polled any record.
     has_records: bool,
     signals: Option<Signals>,
-    /// A verification's request to pause the task, with the position that the source must reach first.
+    /// A pending request to pause the task for table verification, with the source position that the task must reach first.
     barrier: Option<(BarrierRequest, Fields)>,
 }
 
@@ -175,7 +176,8 @@ impl Running<'_, '_> {
         self.source.note(outcome)
     }
 
-    /// Once the source has caught up: commits its records, waits for the verification, and writes its repairs.
+    /// Serves a verification's request to pause the task. Once the task has caught up with its source, commits its records, waits for the
+    /// verification, and writes the repair records.
     async fn serve_barrier(&mut self) -> Result<()> {
         let task = self.attempt.task;
         if let Some(request) = task.status.verification.take_barrier_request() {
@@ -198,7 +200,7 @@ impl Running<'_, '_> {
             self.source.wait(task.unless_stopped(request.grant(position))).await?.flatten()
         {
             let failure = self.write(confirmed(repairs)).await?.pop();
-            // The verification may have been cancelled.
+            // Ignore a send error, which means that the verification was cancelled.
             let _ =
                 outcome.send(failure.map_or(Ok(()), |it| {
                     Err(ConnectError::data(it.message).context("Cannot write a repair"))
@@ -230,7 +232,7 @@ impl Running<'_, '_> {
         if failures.is_empty() { Ok(()) } else { self.source.rejected(&failures).await }
     }
 
-    /// For a batch with `confirm`, waits for its outcome and returns the records that Kafka has refused.
+    /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the records that Kafka rejected.
     async fn write(&mut self, batch: Batch) -> Result<Vec<RecordFailure>> {
         for run in batch.encoded.records.chunk_by(|left, right| left.topic == right.topic) {
             self.attempt.task.status.note_topic(&run[0].topic);
@@ -258,7 +260,7 @@ impl Running<'_, '_> {
         self.drain().await.and(Err(writer_ended()))
     }
 
-    /// Lets the writer commit what is complete, and handles its last events.
+    /// Closes the task's Kafka writer, lets it commit the completed batches, and handles its remaining events.
     async fn drain(&mut self) -> Result<()> {
         self.writer.close();
         while let Some(event) = self.source.wait(self.writer.events.recv()).await? {

@@ -41,7 +41,8 @@ impl TopicCreation {
     }
 }
 
-/// The first group that matches decides. It inherits only the numbers of partitions and replicas from the default group.
+/// Builds a new topic's settings from the first matching topic creation group. Only the partition count and replication factor are
+/// inherited from the default group.
 fn new_topic(groups: &[TopicGroup], default: &TopicGroup, topic: &str) -> NewTopic {
     let matches = |patterns: &[String]| {
         patterns.iter().any(|it| java::full_match_regex(it).is_ok_and(|regex| regex.is_match(topic)))

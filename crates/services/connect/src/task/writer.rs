@@ -1,4 +1,4 @@
-//! The producer of a source task. It lives on a client thread and gets whole batches, so no record crosses threads alone.
+//! The Kafka producer of a source task. It runs on a client thread and receives whole batches, which avoids a thread handoff per record.
 //!
 //! Batches are grouped into *commits*. With exactly-once support a commit is a transaction that also has the offsets. Without, it
 //! is a flush, after which the task stores the offsets. Requests are pipelined within a commit.
@@ -23,14 +23,16 @@ use crate::config::common::TransactionBoundary;
 use crate::pipeline::{EncodedRecord, EncodedRecords};
 use crate::store::offsets::ConnectorOffsets;
 
-/// The batches that wait for the producer. A full queue stops the polling.
+/// The maximum number of record batches queued for the producer. The source task is not polled while the queue is full.
 const MAX_QUEUED_BATCHES: usize = 2;
-/// After a batch of this size another one is likely, and an eager commit waits for it for a moment: each commit costs several syncs.
+/// The batch size from which another batch is likely to follow. The commit then waits briefly for it, because each commit costs several
+/// fsyncs.
 const BUSY_BATCH_RECORDS: usize = 256;
 const BUSY_LINGER: Duration = Duration::from_millis(50);
-/// The longest transaction of a source that is busy all the time.
+/// How long a source task's Kafka transaction may stay open while records keep arriving.
 const BUSY_INTERVAL: Duration = Duration::from_millis(250);
-/// A longer commit reports to the source's observer in several calls.
+/// The number of buffered ranges of written offsets at which they are reported to the source's write observer without waiting for the
+/// commit.
 const MAX_UNREPORTED_RUNS: usize = 16_384;
 const MIN_TRANSACTION_TIMEOUT: Duration = Duration::from_secs(60);
 /// The brokers' default of `transaction.max.timeout.ms`.
@@ -40,18 +42,19 @@ const MAX_TRANSACTION_TIMEOUT: Duration = Duration::from_secs(900);
 pub(super) struct Batch {
     pub encoded: EncodedRecords,
     pub offsets: SourceOffsets,
-    /// Whether the source's transaction ends here; `None` for an empty poll, which only lets time-based commits happen.
+    /// Whether this batch ends a transaction of the source system. `None` for an empty poll, whose batch serves only to trigger
+    /// time-based commits.
     pub is_boundary: Option<bool>,
     /// Whether the batch is committed alone and its outcome is reported to the task.
     pub confirm: bool,
-    /// Whether to commit without waiting, because no batch follows soon.
+    /// Whether to commit right after this batch instead of at the commit interval, because no further batch is expected soon.
     pub is_flush: bool,
 }
 
 pub(super) enum Event {
     /// All records before these offsets are acknowledged.
     Committed { offsets: SourceOffsets, is_confirmation: bool },
-    /// The outcome of a batch with `confirm`.
+    /// The records that Kafka rejected from a batch that has `confirm` set.
     Rejected(Vec<RecordFailure>),
     /// Kafka refused a record, and that is tolerated.
     Skipped(String),
@@ -64,11 +67,11 @@ pub(super) struct Writer {
     batches: Option<mpsc::Sender<Batch>>,
     /// Passes the write observer to the producer, which starts before the connector task that supplies it.
     observer: Option<oneshot::Sender<Box<dyn WriteObserver>>>,
-    /// The producer's events. The task drains the channel before each poll, so it holds only those of the queued batches.
+    /// Commit results and failures reported by the producer. The channel needs no bound, because the task drains it before each poll.
     pub events: mpsc::UnboundedReceiver<Event>,
 }
 
-/// When commits happen.
+/// When a source task's writer commits, and whether it skips records that Kafka rejects.
 #[derive(Clone, Copy)]
 struct Policy {
     interval: Duration,
@@ -76,7 +79,7 @@ struct Policy {
     is_eager: bool,
     /// Whether to commit only at the ends of the source's transactions.
     follows_source: bool,
-    /// A record that Kafka refuses is skipped. In a transaction it cannot be.
+    /// Whether records that Kafka rejects are skipped. This is not possible in a transaction.
     skips_records: bool,
 }
 
@@ -130,14 +133,14 @@ impl Writer {
         Ok(writer)
     }
 
-    /// The producer takes no batch before this call.
+    /// Passes the source's write observer, if any, to the producer, which processes no batch before this call.
     pub(super) fn set_observer(&mut self, observer: Option<Box<dyn WriteObserver>>) {
         if let Some((sender, observer)) = self.observer.take().zip(observer) {
             let _ = sender.send(observer);
         }
     }
 
-    /// False if the producer has failed; the last event says why.
+    /// Queues a batch for the producer. Returns false if the producer has failed; its last event has the error.
     pub(super) async fn send(&self, batch: Batch) -> bool {
         match &self.batches {
             Some(batches) => batches.send(batch).await.is_ok(),
@@ -145,7 +148,7 @@ impl Writer {
         }
     }
 
-    /// The producer commits what is complete and ends.
+    /// Closes the batch queue. The producer then commits the complete transactions and stops.
     pub(super) fn close(&mut self) {
         self.batches = None;
     }
@@ -195,7 +198,7 @@ enum Channel<'a> {
     Transaction(Transaction<'a>),
 }
 
-/// The records of one commit.
+/// The pending and acknowledged sends of a source task that belong to one offset commit.
 struct Session<'a> {
     channel: Channel<'a>,
     /// Pending sends, each with the record's index in its batch and its source offset.
@@ -380,7 +383,8 @@ impl ProducerLoop {
             while let Some(refusal) = session.enqueue(&batch.encoded.bytes, &mut records).await {
                 self.skip(refusal)?;
             }
-            // Acknowledgements are collected early, so that a long commit needs no more memory than a short one.
+            // Collect the producer's acknowledgements after each batch, so that memory does not grow with the number of records in a
+            // commit.
             while let Some(refusal) = session.settle(false).await {
                 self.skip(refusal)?;
             }
@@ -481,7 +485,7 @@ impl ProducerLoop {
         })
     }
 
-    /// Returns the error unless the record is at fault and may be skipped.
+    /// Skips a rejected record if the record itself caused the error and the error policy allows skipping. Otherwise returns the error.
     fn skip(&self, RejectedRecord { error, .. }: RejectedRecord) -> Result<()> {
         if !self.policy.skips_records || !is_fault_of_record(&error) {
             return Err(error);

@@ -13,24 +13,24 @@ use headwater_connector_api::{
 
 pub static PLUGINS: &[Plugin] = &[Plugin::Source(&Numbers), Plugin::Sink(&Memory)];
 
-/// The external system of one connector.
+/// The mock external system that a test connector reads or writes, with flags that inject faults.
 #[derive(Default)]
 pub struct System {
-    /// Each source task emits the numbers below this.
+    /// The exclusive upper bound of the numbers that each test source task emits as records.
     pub available: i64,
     /// The source's transaction is not complete.
     pub is_in_transaction: bool,
-    /// This number becomes a record that is too large for Kafka.
+    /// The item number for which the test source emits a record that is too large for Kafka.
     pub oversized: Option<i64>,
     pub is_down: bool,
     pub panics: bool,
     /// The source's first poll succeeds even during an outage.
     pub starts_idle: bool,
-    /// The leader gets no task configurations.
+    /// Makes the test connector withhold its task configurations from the leader worker.
     pub withholds_tasks: bool,
     /// With the setting `request.ms`, the sink has an outage when it has stored this many records.
     pub capacity: Option<usize>,
-    /// The sink keeps records in its buffer.
+    /// Makes the test sink keep records in its buffer instead of flushing them.
     pub withholds: bool,
     pub starts: usize,
     pub committed: i64,
@@ -211,7 +211,7 @@ struct MemoryTask {
 }
 
 impl MemoryTask {
-    /// One request for each record.
+    /// Simulates a slow destination that needs one request per record.
     async fn put_slowly(
         &self,
         records: &[SinkRecord],

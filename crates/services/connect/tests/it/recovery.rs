@@ -1,4 +1,4 @@
-//! Back-off, the start after a kill, and settings that change during a pause.
+//! Tests of task recovery: retry back-off, restarting after a killed worker, and reconfiguration while paused.
 
 use headwater_client::Record;
 use headwater_client::shared::SharedProducer;
@@ -45,7 +45,7 @@ fn a_worker_aborts_the_transactions_of_its_killed_predecessor() {
             let mut producer = builder.build_transactional(id).await.unwrap();
             let transaction = producer.begin().await.unwrap();
             transaction.enqueue(Record::new(topic, value).with_key(key)).await.unwrap().await.unwrap();
-            // Dropping the transaction would abort it.
+            // Leak the transaction to leave it open, because dropping it would abort it.
             std::mem::forget(transaction);
             producer
         })

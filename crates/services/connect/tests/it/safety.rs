@@ -115,7 +115,7 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
     let status =
         |line: &str, user: &str| worker.raw(line, user, r#"{"connector.class":"Numbers","topic":"t"}"#).0;
     with("status", |system| system.available = 1);
-    // A connector's name must not be taken for a part of the path.
+    // Name the connector `status`, to check that authorization does not mistake the name for the status endpoint.
     assert_eq!(status("PUT /connectors/status/config", &writer), 201);
     eventually(|| with("status", |system| system.committed), 1);
     for line in ["GET /connectors?expand=status", "GET /connectors/status/status", "GET /connector-plugins"] {

@@ -51,7 +51,7 @@ impl Worker {
         self.0.url().split_once("://").unwrap().1
     }
 
-    /// `line` is a method and a path. A body that is not JSON is returned as null.
+    /// Sends a request (`line` is its method and path), and returns the status and JSON body. A non-JSON body is returned as null.
     pub fn raw(&self, line: &str, headers: &str, body: &str) -> (u16, Value) {
         let (method, path) = line.split_once(' ').unwrap();
         let mut stream = TcpStream::connect(self.id()).unwrap();
@@ -81,7 +81,7 @@ impl Worker {
         self.call(line, &Value::Null)
     }
 
-    /// A source that writes to the topic of its own name.
+    /// Creates or updates a test source connector that writes to the topic with the connector's name.
     #[track_caller]
     pub fn put_source(&self, name: &str, more: Value) {
         self.call(
@@ -161,7 +161,7 @@ pub fn committed_values(broker: &TestBroker, topic: &str) -> Vec<String> {
         .collect()
 }
 
-/// What task 0 of a source emits.
+/// The record values that task 0 of the test source emits for these numbers.
 pub fn numbers(numbers: impl IntoIterator<Item = i64>) -> Vec<String> {
     numbers.into_iter().map(|number| format!("0:{number}")).collect()
 }

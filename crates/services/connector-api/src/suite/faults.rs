@@ -10,7 +10,7 @@ use crate::{Properties, PutContext, SinkConnector};
 #[derive(Clone, Debug, Default)]
 pub struct Faults {
     requests: usize,
-    /// The numbers of the requests that fail.
+    /// The sequence numbers of the requests to which the mock responds with HTTP 503.
     outage: Range<usize>,
     is_rate_limited: bool,
 }
@@ -42,7 +42,8 @@ pub async fn check_sink_under_faults(connector: &dyn SinkConnector, fixture: &mu
     }
 }
 
-/// Puts items as the worker does, one of them bad, and compares the destination with `expected` after each `put`.
+/// Writes test records to a sink task as the worker does, including one invalid record, and compares the destination with `expected`
+/// after each `put`.
 async fn deliver(
     connector: &dyn SinkConnector,
     properties: &Properties,

@@ -1,4 +1,4 @@
-//! Types that several areas use.
+//! Types shared by several parts of the console's HTTP API.
 
 use serde::{Deserialize, Serialize};
 

@@ -10,9 +10,9 @@
 //! | `GET /topics/{topic}/records/{partition}/{offset}` | query [`FormatQuery`] | [`RecordDetail`] |
 //! | `GET /topics/{topic}/records/{partition}/{offset}/history` | query [`FormatQuery`] | [`KeyHistory`] |
 //!
-//! A **cursor** is a position between records, one offset per partition: `0:120,1:87`. A backward scan reads the offsets below
-//! it, a forward scan those from it on. A page that drops rows can build a cursor from the rows that it keeps. A partition that a
-//! cursor does not name starts at its end.
+//! A **cursor** is a pagination position with one offset per partition, such as `0:120,1:87`. A backward scan reads the offsets below it,
+//! and a forward scan those from it on. A client that discards rows can build a cursor from the rows that it keeps. A partition that the
+//! cursor omits starts at its end.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Sign-in, and what the frame of every page shows.
+//! The console API for signing in, and for the session information that every page displays.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

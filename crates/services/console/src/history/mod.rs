@@ -86,7 +86,7 @@ impl History {
         lock(&self.store).sparkline(resource, figure, now_ms())
     }
 
-    /// Records per second at the last sample.
+    /// The topic's rate in records per second, as of the latest sample.
     pub(crate) fn rate(&self, topic: &str) -> Option<f64> {
         lock(&self.recent).rates.get(topic).copied()
     }
@@ -95,7 +95,7 @@ impl History {
         Arc::clone(&lock(&self.recent).groups)
     }
 
-    /// Samples the groups if a sample is due and the sampler does not run. So reports need no background work.
+    /// Samples the consumer groups if a sample is due and the background sampler is not running, so that reports work without it.
     pub(crate) async fn sample_on_demand(&self, kafka: &Kafka) -> Result<()> {
         let is_due = self.groups().taken.is_none_or(|taken| taken.elapsed() >= self.interval);
         if is_due && !self.interval.is_zero() && !self.is_started.load(Ordering::Relaxed) {

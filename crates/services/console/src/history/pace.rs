@@ -9,7 +9,8 @@ use crate::lag::Position;
 
 const WINDOW_MS: i64 = 60_000;
 const MAX_SAMPLES: usize = 8;
-/// Lag that changes by less than this share of the writes is steady. Offsets are committed only every few seconds.
+/// Lag counts as steady if it changes by less than this fraction of the produced records. The margin is needed because offsets are
+/// committed only every few seconds.
 const STEADY_SHARE: f64 = 0.2;
 
 #[derive(Clone, Copy)]
@@ -23,12 +24,12 @@ struct Sample {
 #[derive(Default)]
 pub(crate) struct Track {
     samples: VecDeque<Sample>,
-    /// Since when the group has had members and unread records, and the offset has not moved.
+    /// The time since which the committed offset has not advanced although the group has members and lag. Used to detect stuck consumers.
     waiting_since: Option<i64>,
 }
 
 impl Track {
-    /// Returns the number of offsets that were read since the last sample.
+    /// Adds a sample of a group's position, and returns how far the committed offset has advanced since the previous one.
     pub(crate) fn record(&mut self, time: i64, position: &Position, has_members: bool) -> Option<i64> {
         let (committed, end) = position.committed.zip(position.end)?;
         let read = self.samples.back().map(|last| committed - last.committed);
@@ -110,7 +111,7 @@ mod tests {
     use super::*;
     use crate::kafka::partition;
 
-    /// Each partition has its committed and end offsets at intervals of 30 s.
+    /// Computes a group's lag trend from each partition's (committed offset, end offset) samples, taken 30 s apart.
     fn judge(partitions: &[&[(i64, i64)]]) -> String {
         let follow = |(index, samples): (i32, &&[(i64, i64)])| {
             let (mut track, mut position) = (Track::default(), Position::default());

@@ -25,7 +25,7 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(300);
 /// The sampler rests at least this many times as long as a sample took, up to `MAX_REST`.
 const REST_FACTOR: u32 = 5;
 const MAX_REST: Duration = Duration::from_secs(60);
-/// The most partitions of all groups whose pace is followed.
+/// The maximum number of partitions, across all groups, whose lag trend is tracked.
 const MAX_TRACKS: usize = 100_000;
 const CLUSTER: (Scope, &str) = (Scope::Cluster, "");
 
@@ -60,7 +60,7 @@ pub(super) async fn run(history: Arc<History>, stop: CancellationToken) -> TaskR
 }
 
 impl Sampler {
-    /// Without a state directory the history stays in memory.
+    /// Loads the history file from the state directory. Without a state directory, the history is kept only in memory.
     async fn load(&mut self) {
         let Ok(directory) = self.history.context.state_directory().await else { return };
         let (path, history) = (directory.join(FILE), Arc::clone(&self.history));
@@ -131,7 +131,7 @@ impl Sampler {
                 store.record(resource, "size_bytes", times.clone(), size as f64);
             }
         }
-        // Without any topic's rate, the cluster's rate is unknown, not zero.
+        // Record no cluster-wide rate if topics exist but none has a rate yet: the cluster's rate is then unknown, not zero.
         if seconds > 0.0 && (!rates.is_empty() || metadata.topics.is_empty()) {
             let external = metadata
                 .topics
@@ -218,7 +218,7 @@ pub(super) async fn sample_groups(
     recent.tracks.retain(|id, _| ids.contains(&**id));
     recent.groups = Arc::new(sample);
     drop(recent);
-    // A broker that is down lists no groups, so a missing group's history stays unless the room is needed.
+    // Drop the history of unlisted groups only if the store is full, because their coordinator may just be down.
     lock(&history.store).make_room(Scope::Group, |id| ids.contains(id));
     Ok(())
 }

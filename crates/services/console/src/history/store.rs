@@ -1,6 +1,7 @@
-//! Time series in bounded space: each keeps an hour of 10 s, a day of 5 min and a week of 1 h.
+//! Stores the console's time series in bounded space. Each series keeps one hour at 10 s resolution, one day at 5 min, and one week at 1
+//! h.
 //!
-//! On disk it is `history.json.gz`: this module's types as JSON, compressed with gzip.
+//! The time series are stored in `history.json.gz`, as gzip-compressed JSON of this module's types.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,10 +9,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::api::{Chart, Series};
 
-/// The length of a slot in milliseconds, and the number of slots.
+/// The resolutions at which metric history is kept: for each, the length of a time slot in milliseconds and the number of slots.
 const TIERS: [(i64, usize); 3] = [(10_000, 360), (300_000, 288), (3_600_000, 168)];
 const MAX_SERIES: usize = 3_000;
-/// The series of one kind of resource, so that many topics leave room for groups.
+/// The maximum number of time series per resource type, so that many topics cannot crowd out the groups.
 const MAX_SERIES_PER_SCOPE: usize = MAX_SERIES / 2 - 10;
 const MAX_NAME_BYTES: usize = 256;
 const WEEK_MS: i64 = TIERS[2].0 * TIERS[2].1 as i64;
@@ -29,9 +30,9 @@ pub(crate) enum Scope {
 /// A time series at one resolution: the mean of each consecutive time slot.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Tier {
-    /// The number of the last slot since the epoch.
+    /// The time of the newest stored value, as a number of this tier's time slots since the Unix epoch.
     last: i64,
-    /// The number of samples in the last slot.
+    /// The number of samples averaged into the newest time slot.
     samples: u32,
     values: VecDeque<Option<f32>>,
 }
@@ -45,7 +46,7 @@ impl Tier {
             self.values.extend(std::iter::repeat_n(None, new));
             (self.last, self.samples) = (slot, 0);
         }
-        // After the clock was set back, samples count for the last slot until it has caught up.
+        // Add the sample to the last time slot's mean. If the clock was set back, samples go to that slot until the clock has caught up.
         self.samples = self.samples.saturating_add(1);
         if let Some(last) = self.values.back_mut() {
             *last = Some(last.map_or(value, |mean| mean + (value - mean) / self.samples as f32));
@@ -88,8 +89,8 @@ impl Store {
         crate::files::gzip(&serde_json::to_vec(self).expect("the keys are strings"))
     }
 
-    /// Records a value that held from `times.start()` to `times.end()`. A topic's series begins with its first value above zero,
-    /// so that idle topics take no room.
+    /// Records a metric's value for the period from `times.start()` to `times.end()`. A topic's time series is created only at its first
+    /// nonzero value, so that idle topics use no space.
     pub(crate) fn record(
         &mut self,
         (scope, name): (Scope, &str),
@@ -116,14 +117,15 @@ impl Store {
         }
     }
 
-    /// Forgets the resources of a scope that no longer exist.
+    /// Drops the metric history of the resources in `scope` for which `exists` returns false.
     pub(crate) fn retain(&mut self, scope: Scope, exists: impl Fn(&str) -> bool) {
         let resources = self.scopes.entry(scope).or_default();
         resources.retain(|name, _| exists(name));
         self.series.insert(scope, resources.values().map(BTreeMap::len).sum());
     }
 
-    /// As [`Self::retain`], if the scope is full.
+    /// Drops the time series of resources that no longer exist (see [`Self::retain`]), but only if the scope has reached its series
+    /// limit.
     pub(crate) fn make_room(&mut self, scope: Scope, exists: impl Fn(&str) -> bool) {
         if self.series.get(&scope).is_some_and(|count| *count >= MAX_SERIES_PER_SCOPE) {
             self.retain(scope, exists);
@@ -163,7 +165,7 @@ impl Store {
         }
     }
 
-    /// The last hour in a few points; empty if there is no series.
+    /// Downsamples a time series' last hour to a few points; empty if the series does not exist.
     pub(crate) fn sparkline(&self, resource: (Scope, &str), figure: &str, now: i64) -> Vec<Option<f64>> {
         let Some([tier, ..]) = self.tiers(resource, figure) else { return Vec::new() };
         let ((slot_ms, slots), last) = (TIERS[0], now / TIERS[0].0);
@@ -173,7 +175,7 @@ impl Store {
             let count = values.iter().flatten().count();
             (count > 0).then(|| values.iter().flatten().sum::<f64>() / count as f64)
         };
-        // A series that is younger than the hour is spread over all points.
+        // If the series has less than an hour of data, stretch that data over the sparkline's full width.
         let age = slots - values.iter().take_while(|value| value.is_none()).count();
         let slots_per_point = age.div_ceil(SPARKLINE_POINTS).max(1);
         values[slots - slots_per_point * SPARKLINE_POINTS..].chunks(slots_per_point).map(mean).collect()

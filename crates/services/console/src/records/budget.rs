@@ -1,4 +1,4 @@
-//! What all browsers together may spend on reading records.
+//! Resource limits for reading records, shared by all console users.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::api::{ApiError, ErrorKind};
 use crate::error::Result;
 
-/// How long a request waits for a permit.
+/// How long a request to read records waits when the concurrency limit is reached.
 const MAX_WAIT: Duration = Duration::from_secs(5);
 /// The most live tails that decode and filter at one moment.
 const MAX_ACTIVE_TAILS: usize = 2;
@@ -22,7 +22,8 @@ pub(crate) struct Limits {
     pub(crate) time: Duration,
 }
 
-/// Long searches have permits of their own, so that they cannot keep a topic's first page waiting.
+/// The concurrency limits for record scans, searches and live tails. Searches have a separate limit, so that long ones cannot delay
+/// loading a topic's first page.
 pub(crate) struct Budget {
     scans: Arc<Semaphore>,
     searches: Arc<Semaphore>,
@@ -61,7 +62,7 @@ impl Budget {
         acquire(&self.tails, "tails").await
     }
 
-    /// Acquires a permit for one step of a live tail. Tails take turns.
+    /// Waits for a permit for one read of a live topic tail, which limits how many tails read at once.
     pub(crate) async fn tail_step(&self) -> OwnedSemaphorePermit {
         Arc::clone(&self.active_tails).acquire_owned().await.expect("the semaphore is never closed")
     }

@@ -69,7 +69,8 @@ impl Source {
         if self.leader < 0 {
             ApiError::check(headwater_client::ErrorCode::LeaderNotAvailable.code())?;
         }
-        // Only `read_committed` lists the aborted transactions, and it stops at the last stable offset.
+        // Fetch with `read_committed` only below the last stable offset. That isolation level is needed to list aborted transactions, but
+        // reads no further.
         let is_stable = offset < self.last_stable_offset;
         let started = Instant::now();
         loop {
@@ -112,7 +113,7 @@ impl Source {
             self.kafka.run(async move |admin: &Admin| admin.call(&target, &request).await).await?;
         ApiError::check(response.error_code)?;
         let Some(data) = response.responses.pop().and_then(|mut topic| topic.partitions.pop()) else {
-            // A broker returns an empty Fetch response to a client that exceeds its quota.
+            // Report a Fetch response without partitions as throttling, because a broker returns one when the client exceeds its quota.
             let message = format!("The fetch was throttled for {} ms by a quota.", response.throttle_time_ms);
             return Err(ApiError::new(crate::api::ErrorKind::Busy, message));
         };
@@ -140,7 +141,7 @@ impl Source {
     }
 }
 
-/// The batches that were read of a response.
+/// The offset range and size of the batches read from one Fetch response.
 pub(crate) struct Span {
     pub(crate) offsets: Range<i64>,
     /// As stored.
@@ -176,7 +177,7 @@ impl Entry {
 pub(crate) struct Stored<'a> {
     pub(crate) key: Option<&'a [u8]>,
     pub(crate) value: Option<&'a [u8]>,
-    /// Names and values, each after its length as four bytes; -1 is null.
+    /// The record's encoded headers: alternating names and values, each with a four-byte length prefix, where -1 means null.
     headers: &'a [u8],
 }
 
@@ -199,7 +200,7 @@ impl<'a> Stored<'a> {
 pub(crate) struct Chunk {
     pub(crate) entries: VecDeque<Entry>,
     bytes: Vec<u8>,
-    /// The bytes that were dropped from the front.
+    /// The number of bytes removed from the front of the chunk's buffer.
     dropped: usize,
     /// The header of the last batch.
     pub(crate) batch: Option<BatchHeader>,
@@ -220,7 +221,8 @@ impl Chunk {
         self.bytes.len() + self.entries.len() * size_of::<Entry>()
     }
 
-    /// Drops entries from the front or the back until about `max_bytes` are left, but never all. Returns whether it dropped any.
+    /// Drops decoded records from the front or back of the chunk until it uses about `max_bytes`, keeping at least one. Returns whether
+    /// any were dropped.
     pub(crate) fn trim(&mut self, max_bytes: usize, is_front: bool) -> bool {
         let (mut memory, count) = (self.memory(), self.entries.len());
         while memory > max_bytes && self.entries.len() > 1 {
@@ -273,7 +275,7 @@ impl Chunk {
         Ok(span)
     }
 
-    /// Returns whether the batch is an abort marker.
+    /// Verifies a batch and appends its records within `keep` to the chunk. Returns whether the batch is an abort marker.
     fn append_batch(
         &mut self,
         batch: &BatchView<'_>,

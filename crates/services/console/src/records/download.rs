@@ -12,7 +12,7 @@ use super::format::{Decoded, Decoder, hex};
 use crate::api::{Format, TransactionOutcome};
 use crate::stream::push_line;
 
-/// With a byte order mark, without which Excel does not read UTF-8.
+/// The header row of a CSV download. It starts with a byte order mark, without which Excel does not read UTF-8.
 pub(crate) const CSV_HEADER: &str = "\u{feff}partition,offset,timestamp,key,value,headers\r\n";
 
 /// Appends one record of a partition.

@@ -1,7 +1,7 @@
 //! Finds the format of a key or value, and converts it to text.
 //!
-//! In this order: a schema that a header or the prefix names, if the registry knows it and the body fits; a JSON object or array;
-//! text; MessagePack, if it takes all bytes; a key of 4 or 8 bytes as an integer; hex.
+//! Formats are tried in this order: a registered schema identified by a header or the wire-format prefix, if the data matches it; a JSON
+//! object or array; text; MessagePack, if it consumes all bytes; an integer, for a key of 4 or 8 bytes; hex.
 
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -160,7 +160,8 @@ impl Decoder {
                     .map_err(|error| error.to_string())
             }
             _ if header.is_some() => self.by_schema(self.subject(part, stored), header, data),
-            // Schema ids begin at 1, and a serialized integer can look like a schema id prefix.
+            // Fall back to format detection unless the data has a valid schema id prefix. Exclude id 0: ids begin at 1, and a serialized
+            // integer can look like that prefix.
             _ if data[0] > 1 || !Frame::read(None, data).is_ok_and(|it| it.id != SchemaId::Id(0)) => {
                 return detected();
             }
@@ -204,7 +205,7 @@ impl Decoder {
         if self.schemas.contains_key(key) || self.schemas.len() >= MAX_SCHEMAS {
             return;
         }
-        // A registry that is down costs one timeout, not one per id.
+        // Reuse an earlier outage error, so that an unavailable registry costs one timeout instead of one per schema id.
         let outage = self
             .schemas
             .values()

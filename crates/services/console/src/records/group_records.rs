@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 pub(super) const TOPIC: &str = "__consumer_offsets";
 
-/// The key has the record's type, so a value cannot be decoded without it.
+/// Decodes the key or value of a `__consumer_offsets` record as JSON. A value needs its key, which contains the record type.
 pub(super) fn to_json(part: Part, key: &[u8], data: &[u8]) -> Result<Value, FrameError> {
     Ok(match (part, RecordKey::decode(key)?) {
         (Part::Key, RecordKey::OffsetCommit(key)) => {

@@ -7,7 +7,7 @@ use crate::api::{ApiError, DecimalSign, ImportFormat, ImportQuery};
 use crate::error::Result;
 
 const MAX_RECORDS: usize = 100_000;
-/// Each row of a CSV file repeats the header, so the records can be much larger than the file.
+/// The total size limit of imported records. They can be much larger than a CSV file, because each record repeats the column names.
 const MAX_BYTES: usize = 64 << 20;
 const FORMATS: [(ImportFormat, Format); 4] = [
     (ImportFormat::Download, Format::Export),
@@ -94,7 +94,8 @@ impl Import {
         }
     }
 
-    /// Returns a warning if the file may be of a topic with another number of partitions.
+    /// Clears the imported records' partition numbers if the topic lacks one of them. Returns a warning if the file seems to come from a
+    /// topic with a different partition count.
     fn fit_partitions(&self, records: &mut [Record]) -> Option<String> {
         let highest = records.iter().filter_map(|record| record.partition).max()?;
         if highest >= self.partitions {

@@ -13,7 +13,7 @@ use crate::api::{ApiError, Input};
 use crate::error::Result;
 use crate::registry::Registry;
 
-/// `topic_subject` gives the context of a schema id, unless the input names a subject.
+/// Serializes a field of the produce form. A schema id is resolved in the context of `topic_subject`, unless the input names a subject.
 pub(crate) async fn encode(
     registry: impl FnOnce() -> Result<Arc<Registry>>,
     topic_subject: &str,
@@ -86,7 +86,8 @@ fn to_msgpack(text: &str, original: Option<&str>) -> Encoded {
         .map_err(|error| error.to_string())
 }
 
-/// The text must have been parsed before, which limits its depth.
+/// Rejects JSON objects that repeat a member with different values. The text must have been parsed before, which bounds the recursion
+/// depth.
 fn check_unique_members(json: &str) -> std::result::Result<(), String> {
     let mut members = HashMap::new();
     for (name, value) in headwater_import::members(json) {

@@ -19,7 +19,7 @@ pub(super) struct Loader {
     direction: Direction,
     /// The offsets that no chunk has covered yet.
     unread: Range<i64>,
-    /// The memory of a chunk, unless one record is larger.
+    /// The memory limit for one chunk of loaded records. A single larger record may exceed it.
     max_bytes: usize,
     fetch_bytes: usize,
     /// The number of offsets to read next, backward.
@@ -42,7 +42,7 @@ impl Loader {
         self.unread.is_empty()
     }
 
-    /// The next chunk, which is empty only at the end.
+    /// Fetches the partition's next chunk of records in the scan direction. The chunk is empty only when nothing is left to read.
     pub(super) async fn load(mut self) -> (Self, Result<Chunk>) {
         let mut chunk = Ok(Chunk::default());
         while !self.is_done() && chunk.as_ref().is_ok_and(|chunk| chunk.entries.is_empty()) {
@@ -87,7 +87,8 @@ impl Loader {
                 self.window = (end - next) / 2;
                 return Ok(Chunk::default());
             }
-            // The first batch can begin below the window. All of it is kept, so that it is not fetched twice.
+            // Keep the first batch's records even if they precede the requested offset range, so that the next backward step does not
+            // fetch that batch again.
             let keep = if fetched_bytes == 0 { floor..end } else { next..end };
             let request_bytes = self.fetch_bytes + self.fetch_bytes / 8 + fetched_bytes / 2;
             let Some(span) = self.source.fetch(next, request_bytes, keep, &mut chunk).await? else { break };

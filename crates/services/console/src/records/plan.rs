@@ -99,9 +99,9 @@ pub(crate) struct PartitionPlan {
     /// The offsets from the first record in the time range to the log end. Timestamps can be out of order, so any later record may be
     /// in the range too.
     pub(crate) bounds: Range<i64>,
-    /// The offsets before the first record that is after the time range.
+    /// The estimated number of offsets to scan in this partition, up to the first record after the requested time range.
     estimate: i64,
-    /// Where the scan starts, within the bounds.
+    /// The offset at which the scan of this partition starts, within `bounds`.
     pub(crate) position: i64,
 }
 

@@ -1,4 +1,4 @@
-//! Shortens a record to a row.
+//! Builds the truncated preview of a record for a row in the record list.
 
 use headwater_import::members;
 use headwater_serdes::Part;
@@ -13,13 +13,13 @@ const FIELD_BYTES: usize = 256;
 const MAX_FIELDS: usize = 48;
 const MAX_HEADERS: usize = 8;
 const HEADER_BYTES: usize = 48;
-/// Objects below this depth are one field.
+/// The depth to which a record preview flattens JSON. A deeper object is shown as one field.
 const MAX_DEPTH: usize = 4;
-/// The most fields among which the chosen columns are looked for.
+/// The maximum number of JSON leaf fields per record that are searched for the preview's selected columns.
 const MAX_LEAVES: usize = 2_000;
 
 impl Decoder {
-    /// `columns` are the fields to keep first, separated by commas.
+    /// Builds a record's preview row. `columns` is a comma-separated list of the fields that have priority.
     pub(crate) fn row(&mut self, partition: i32, entry: &Entry, stored: Stored<'_>, columns: &str) -> Row {
         let key = preview(self.decode(Part::Key, stored), stored.key, KEY_BYTES, None);
         let value = preview(self.decode(Part::Value, stored), stored.value, VALUE_BYTES, Some(columns));
@@ -63,7 +63,7 @@ fn preview(decoded: Decoded<'_>, bytes: Option<&[u8]>, max_bytes: usize, columns
     }
 }
 
-/// The content of the envelope of Connect's JSON converter, whose schema would fill the row.
+/// Extracts the `payload` from an envelope of Connect's JSON converter, whose `schema` would otherwise fill the preview.
 fn connect_payload(json: &str) -> Option<&str> {
     match &json.starts_with(r#"{"schema":"#).then(|| members(json))?[..] {
         [(_, schema), (name, payload)] if name == "payload" && schema.get().contains(r#""optional""#) => {
@@ -73,7 +73,7 @@ fn connect_payload(json: &str) -> Option<&str> {
     }
 }
 
-/// The fields of a JSON object that fit into a row, and whether any was shortened or left out.
+/// The fields of a JSON object that fit into a record's preview in the console's table, and whether any was truncated or omitted.
 fn fields(json: &str, columns: &str) -> (Vec<Field>, bool) {
     let mut leaves = Vec::new();
     match connect_payload(json) {

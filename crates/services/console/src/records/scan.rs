@@ -20,12 +20,14 @@ use crate::api::{ApiError, Direction, EndReason, Progress, ScanQuery};
 use crate::error::Result;
 use crate::kafka::concurrently;
 
-/// The memory of all partitions' current chunks. As much again is being loaded.
+/// The memory budget for a scan's current record chunks, divided among its partitions. Prefetching the next chunks uses the same amount
+/// again.
 const CHUNKS_BYTES: usize = 16 << 20;
 const CHUNK_BYTES: std::ops::RangeInclusive<usize> = 4 << 10..=4 << 20;
-/// A chunk has at least one record, so many partitions with large records exceed `CHUNKS_BYTES`. This is the hard limit.
+/// The hard memory limit of a record scan. `CHUNKS_BYTES` alone is not enough: each partition buffers at least one record, so many
+/// partitions with large records exceed it.
 const MAX_MEMORY: usize = 128 << 20;
-/// The first chunks are loaded for this many partitions at a time.
+/// The number of partitions whose first records are fetched concurrently when a scan starts.
 const FIRST_LOADS: usize = 32;
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 /// The most keys that a scan for the latest values remembers, at 8 bytes each.
@@ -35,7 +37,7 @@ const MAX_KEYS: usize = 3_000_000;
 #[derive(Clone)]
 pub(crate) struct Selection {
     pub(crate) filter: Arc<Filter>,
-    /// Only records with exactly these bytes as key.
+    /// If set, the scan selects only records whose key is exactly these bytes.
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) uncommitted: bool,
     pub(crate) latest: bool,
@@ -71,11 +73,12 @@ pub(crate) enum Event<'a> {
 
 struct Reader {
     partition: i32,
-    /// The border between the offsets that were scanned and the others.
+    /// The offset that separates the scanned part of the partition from the unscanned part, in either scan direction.
     position: i64,
     /// Where the scan ends.
     bound: i64,
-    /// Where the caller's cursor was. A scan for the latest values starts earlier, to learn the keys that have newer records.
+    /// The partition offset in the request's pagination cursor. A scan for the latest value per key starts earlier in scan order, to find
+    /// the keys that have newer records.
     cursor: i64,
     chunk: Chunk,
     /// The partition's loader; `None` while it runs in `loading`, and after a failure.
@@ -226,7 +229,7 @@ impl<'a> Scan<'a> {
         };
         let flow = self.accept(index, loaded, sink);
         let reader = &mut self.readers[index];
-        // A search will probably need the next chunk too.
+        // Prefetch the partition's next chunk for a search, which will probably need it.
         if let Some(loader) = reader.loader.take_if(|loader| self.selection.is_search() && !loader.is_done())
         {
             reader.loading.spawn(loader.load());
@@ -255,12 +258,12 @@ impl<'a> Scan<'a> {
             Direction::Forward => reader.chunk.entries.front().map(|head| (head.is_marker, !head.timestamp)),
         };
         let Some((is_marker, rank)) = rank else { return self.skip_to(index, reader.bound, sink) };
-        // A marker has the broker's time, which says nothing about the records around it.
+        // Merge transaction markers immediately: they have the broker's timestamp, which is unrelated to those of adjacent records.
         self.heads.push((if is_marker { i64::MAX } else { rank }, index));
         ControlFlow::Continue(())
     }
 
-    /// Moves a reader's position over offsets that have no entry.
+    /// Moves a partition reader past offsets that have no record to show, and emits them as a gap unless the scan is a search.
     fn skip_to(&mut self, index: usize, position: i64, sink: Sink<'_>) -> ControlFlow<()> {
         let reader = &mut self.readers[index];
         let old = std::mem::replace(&mut reader.position, position);
@@ -286,7 +289,7 @@ impl<'a> Scan<'a> {
             return ControlFlow::Continue(());
         }
         let stored = reader.chunk.stored(&entry);
-        // A record after the time range does not replace the value that its key had then.
+        // When finding each key's latest value, ignore records after the time range, so that the result is the value as of that time.
         if selection.latest && entry.timestamp <= *selection.times.end() {
             let is_newest =
                 stored.key.is_none_or(|key| self.keys.insert(self.hasher.hash_one((partition, key))));

@@ -15,18 +15,20 @@ use crate::log_bounds::LogBounds;
 
 const DEFAULT_BUCKETS: usize = 100;
 const MAX_BUCKETS: usize = 200;
-/// A topic with many partitions gets fewer buckets, because each costs a lookup in every partition.
+/// The maximum number of timestamp lookups for one timeline. Each bucket needs one per partition, so topics with many partitions get
+/// fewer buckets.
 const MAX_LOOKUPS: usize = 20_000;
 const MAX_CACHED: usize = 256;
 
 type Key = (Uuid, Vec<i32>, Option<i64>, Option<i64>, usize);
 
-/// Timelines, each with the sums of start and end offsets at which it was computed.
+/// The cache of record timelines. Each entry has the sums of the partitions' start and end offsets when it was computed, to detect
+/// changes.
 #[derive(Default)]
 pub(crate) struct Timelines(Mutex<HashMap<Key, (Timeline, i64, i64)>>);
 
 impl Timelines {
-    /// A cached timeline is used until the log has changed by a thousandth.
+    /// Returns a topic's record counts over time. A cached result is reused until the log has changed by 0.1 %.
     pub(crate) async fn get(&self, kafka: &Kafka, topic: TopicMetadata, query: &TimelineQuery) -> Timeline {
         let partitions: Vec<_> = topic.partitions.iter().map(|it| it.partition_index).collect();
         let buckets = query

@@ -1,4 +1,4 @@
-//! When a group's lag is a problem.
+//! The rules that decide when the console reports a group's lag as a problem.
 
 use std::collections::BTreeMap;
 
@@ -12,9 +12,9 @@ use crate::clock::now_ms;
 use crate::error::Result;
 use crate::kafka::Kafka;
 
-/// The same limit as in the alert rule `HeadwaterConsumerGroupBehind`.
+/// The time lag from which a group is reported as behind. It matches the alert rule `HeadwaterConsumerGroupBehind`.
 const MIN_LAG_MS: i64 = 300_000;
-/// A smaller lag may be records with old timestamps that are being processed.
+/// The minimum lag in records for reporting a group as behind. A smaller lag may just be in-flight records with old timestamps.
 const MIN_LAG: i64 = 100;
 
 pub(super) struct ShareSettings {
@@ -47,7 +47,8 @@ pub(super) async fn share_settings(
     Ok(settings.collect())
 }
 
-/// The group of a connector or query is reported under that name, and only while the job runs.
+/// Reports a group that is stuck or behind. The group of a connector or query is reported under that job's name, and only while the job
+/// runs.
 pub(super) fn problem(group: &GroupSummary, others: &Report) -> Option<Problem> {
     let subject = || match others.jobs().find(|job| job.group.as_ref() == Some(&group.id)) {
         Some(job) => (job.state == JobState::Running).then(|| job.subject.clone()),
@@ -69,10 +70,11 @@ pub(super) fn problem(group: &GroupSummary, others: &Report) -> Option<Problem> 
             let record = RecordLocation::new(topic, *partition, offset.0);
             Some(Problem::new(ProblemKind::GroupStuck, &subject()?, "is stuck", &detail).at(Some(record)))
         }
-        // The pace is unknown at the first sample, which may be the only one that a command gets.
+        // Report a large lag even if its trend is unknown, because a command may get only the first sample.
         Pace::Unknown => behind(""),
         Pace::FallingBehind => behind(" and grows"),
-        // An empty consumer group is often a finished job, but a queue without consumers has stalled.
+        // Report lag without members only for share groups: an empty consumer group is often a finished job, but a queue without
+        // consumers has stalled.
         Pace::NoMembers if group.kind == "share" => behind(", and it has no members"),
         _ => None,
     }

@@ -1,4 +1,4 @@
-//! The console's part of `/platform`: groups that do not keep up, and dead letters that wait.
+//! The console's section of the `/platform` report: lagging consumer groups and pending dead letters.
 
 mod groups;
 
@@ -12,7 +12,7 @@ use crate::dead_letters;
 use crate::error::Result;
 use crate::kafka::Kafka;
 
-/// The internal topics that no service of the host owns.
+/// The owners of the internal topics that belong to none of the hosted services, as (topic, owner).
 const OTHER_OWNERS: [(&str, &str); 6] = [
     ("__consumer_offsets", "group coordinator"),
     ("__transaction_state", "transaction coordinator"),

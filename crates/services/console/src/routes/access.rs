@@ -108,7 +108,7 @@ async fn users(call: &Call) -> Result<BTreeMap<String, Vec<SaslMechanism>>> {
         .collect())
 }
 
-/// Quotas of addresses cannot be listed together with the others.
+/// Lists all client quotas. IP address quotas need a separate DescribeClientQuotas request.
 async fn quotas(call: &Call) -> Result<BTreeMap<QuotaEntity, BTreeMap<String, f64>>> {
     let work = async |admin: &Admin| {
         let of_addresses = [(QuotaEntityType::Ip, headwater_client::admin::QuotaMatch::Any)];
@@ -141,7 +141,7 @@ pub(super) async fn list(call: Call) -> Json<Access> {
     })
 }
 
-/// One request can change a user only once.
+/// Alters SCRAM credentials with one request per change, because a request can change each user only once.
 async fn alter_users(call: &Call, alterations: Vec<ScramAlteration>) -> Result<StatusCode> {
     for alteration in alterations {
         let work =
@@ -211,7 +211,7 @@ pub(super) async fn set_quota(call: Call, Json(quota): Json<Quota>) -> Result<St
     call.kafka.run_as((AclOperation::AlterConfigs, Resource::Cluster), work).await.map(|()| DONE)
 }
 
-/// The authorizer's settings as far as a broker reports them, and what it does not report.
+/// Reads the authorizer's configuration from a broker. Also returns a note about any settings that the broker did not report.
 async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Option<String>) {
     let settings = async {
         let broker = call.kafka.metadata(Some(Vec::new())).await.ok()?.brokers.first()?.node_id;
@@ -248,7 +248,7 @@ async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Optio
     )
 }
 
-/// The broker's own rules decide, on the ACLs that it lists.
+/// Checks whether a principal may perform an operation, by applying the broker's authorizer logic to the ACLs that the broker lists.
 pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Result<Json<AccessDecision>> {
     let operation = acl_word!("operation", &query.operation, AclOperation)?;
     let kind = acl_word!("resource type", &query.resource_type, AclResourceType)?;
@@ -269,7 +269,7 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
     };
     let is_caller =
         call.caller.is_authenticated() && principal == Principal::user(call.caller.name().to_owned());
-    // The groups of other users are known only to the identity provider.
+    // Consider group memberships only for the caller, because those of other users are known only to the identity provider.
     let groups = call.caller.groups().iter().filter(|_| is_caller).map(|name| group(name)).collect();
     let member = Member { client, groups: &groups };
     let is_protected = protected.contains(kind, &name);
@@ -277,7 +277,8 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), member, operation),
         false => StandardAuthorizer(config).authorize_by(acls.iter(), member, operation),
     };
-    // The broker can be queried only for the caller's own permissions. Its response also accounts for super users.
+    // If the ACLs deny access to the caller, also ask the broker, which accounts for super users. The broker cannot be queried for other
+    // principals.
     let resource = match kind {
         AclResourceType::Topic => Some(headwater_host::Resource::Topic(&name)),
         AclResourceType::Cluster => Some(headwater_host::Resource::Cluster),

@@ -19,7 +19,8 @@ pub(super) async fn forward(
 ) -> Result<Response> {
     let path = uri.path().strip_prefix("/api/connect").unwrap_or_default();
     refuse_dot_segments(path, "Connect")?;
-    // A validation connects to the systems that it names, so read-only mode refuses it too.
+    // In read-only mode, forward only GET requests to Connect. Config validation is rejected too, because it connects to external
+    // systems.
     if method != Method::GET {
         call.console.require_writable()?;
     }
@@ -34,7 +35,7 @@ pub(super) async fn forward(
         )
     };
     let url = context.url_of("connect").ok_or_else(absent)?;
-    // Of repeated parameters, the worker obeys the first.
+    // Put `redact=true` first so that the caller cannot override it: the worker uses the first of repeated parameters.
     let url = format!("{url}{path}?redact=true&{}", uri.query().unwrap_or_default());
     let mut request =
         Request::builder().method(method).uri(url).header(header::CONTENT_TYPE, "application/json");

@@ -43,7 +43,7 @@ async fn start(call: Call, topic: String, request: RedriveRequest, sends: bool) 
     options.registry = call.registry().ok().map(|registry| registry.client.clone());
     let permit = call.console.budget.search().await?;
     let (sender, response) = stream::response(stream::JSON_LINES);
-    // Filters and edits can take long, so they do not run on a worker.
+    // Run the redrive on a blocking thread, because slow filters and edits would stall a tokio worker.
     spawn_blocking(move || {
         let event = match Handle::current().block_on(run(&call, &topic, &options, sends, &sender)) {
             Ok(report) => RedriveEvent::End { report: describe(report) },
@@ -65,7 +65,7 @@ async fn run(call: &Call, topic: &str, options: &Options, sends: bool, sender: &
     let (clients, started, mut next_event) =
         (call.caller.clients().config()?, Instant::now(), Instant::now());
     let on_progress = |headwater_redrive::Progress { read_offsets, total_offsets, sent }| {
-        // A browser that does not keep up misses progress, and delays nothing.
+        // Drop progress events if the browser does not keep up, so that it cannot delay the redrive.
         if Instant::now() >= next_event {
             next_event = Instant::now() + PROGRESS_INTERVAL;
             let _ = sender.try_send(Ok(line(&RedriveEvent::Progress { read_offsets, total_offsets, sent })));

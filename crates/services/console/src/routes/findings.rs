@@ -22,7 +22,7 @@ fn unavailable(why: impl ToString) -> ApiError {
     ApiError::new(ErrorKind::Unavailable, why.to_string())
 }
 
-/// Runs a step with the caller's admin client.
+/// Runs one step of the `doctor` checks with the caller's admin client.
 async fn step<T: Send + 'static>(
     call: &Call,
     work: impl AsyncFnOnce(&Admin) -> Outcome<T> + Send + 'static,

@@ -46,7 +46,7 @@ pub(super) async fn of_topic(call: Call, Path(name): Path<String>) -> Result<Jso
     summaries(&call, groups).await.map(Json)
 }
 
-/// The coordinator's id. It needs `DESCRIBE` on the group, which does not have to exist.
+/// Looks up the broker id of a group's coordinator. Requires `DESCRIBE` on the group, which need not exist.
 async fn coordinator(call: &Call, id: &str) -> Result<i32> {
     let request = FindCoordinatorRequest { coordinator_keys: vec![id.to_owned()], ..Default::default() };
     let response =

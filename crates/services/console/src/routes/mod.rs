@@ -59,8 +59,8 @@ pub(crate) fn is_session(path: &str) -> bool {
     matches!(path, "/api/session" | "/api/session/oidc" | "/api/session/oidc/callback")
 }
 
-/// Exempts reads, produce requests, and requests that their handler or the SQL service audits. Changes to the registry and Connect are
-/// audited here, because those may be external servers.
+/// Whether a console request skips the generic audit event: true for reads, produce requests, and requests that their handler or the SQL
+/// service audits. Registry and Connect changes are not exempt, because those may be external servers.
 pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
     matches!(
         Vec::from_iter(path.split('/').skip(2)).as_slice(),

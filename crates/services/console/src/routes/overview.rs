@@ -136,7 +136,8 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
     problems
 }
 
-/// Metadata does not have the eligible leader replicas, on which the cause depends.
+/// Reports leaderless partitions by cause. It describes their topics, because Metadata responses lack the eligible leader replicas that
+/// determine the cause.
 async fn leaderless_problems(call: &Call, snapshot: &Snapshot) -> Result<Vec<Problem>> {
     let mut topics: Vec<_> =
         snapshot.view.partitions.iter().filter(|it| it.leader < 0).map(|it| it.name.topic.clone()).collect();
@@ -290,7 +291,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
         snapshot.directories.values().flatten().flatten().map(Directory::from).collect();
     let free = || directories.iter().filter(|it| it.total_bytes > 0).map(|it| it.available_bytes as i64);
     let disk_bytes = directories.iter().map(|it| it.log_bytes as i64).reduce(|a, b| a + b);
-    // The figures of the whole cluster need the permission that the log directories need.
+    // Show cluster-wide metrics only if the caller is authorized to describe the log directories.
     let nodes = call.console.metrics.nodes(&snapshot.view.cluster_id).await;
     let nodes: Option<Vec<_>> =
         snapshot.view.brokers().iter().map(|id| nodes.get(id).filter(|_| disk_bytes.is_some())).collect();

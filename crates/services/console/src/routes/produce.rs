@@ -23,7 +23,7 @@ use crate::records::import::{Import, Imported};
 use crate::records::input::encode;
 
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
-/// The topic's `max.message.bytes` decides, not the producer's default of 1 MiB.
+/// The producer's request size limit, raised from the default of 1 MiB so that the topic's `max.message.bytes` is the effective limit.
 const MAX_REQUEST_BYTES: usize = 16 << 20;
 const MAX_COPIES: usize = 1_000;
 const MAX_COPIED_BYTES: usize = 64 << 20;

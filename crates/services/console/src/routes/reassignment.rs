@@ -16,7 +16,7 @@ use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::{TopicMetadata, all, partition, partitions_of};
 
-/// A controller refuses a request that needs more than 10,000 records.
+/// The number of partitions per reassignment request. The controller rejects a request that needs more than 10,000 metadata records.
 const MAX_PARTITIONS_PER_REQUEST: usize = 1_000;
 
 fn replicas_by_partition(topic: TopicMetadata) -> HashMap<i32, Vec<i32>> {

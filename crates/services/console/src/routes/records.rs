@@ -36,7 +36,7 @@ const MAX_KEY_HISTORY_TIME: Duration = Duration::from_secs(3);
 /// Output is sent in pieces of this size, and with each report of progress.
 const PIECE_BYTES: usize = 32 << 10;
 
-/// The parser of expressions can take milliseconds, so it does not run on a worker.
+/// Parses a filter expression on a blocking thread, because parsing can take milliseconds.
 pub(super) async fn filter_of(text: Option<&String>) -> Result<Arc<Filter>> {
     let Some(text) = text.cloned() else { return Ok(Arc::new(Filter::All)) };
     spawn_blocking(move || parse_filter(&text).map(Arc::new)).await?
@@ -121,7 +121,8 @@ pub(super) async fn scan(
     Ok(response)
 }
 
-/// A download that cannot be completed breaks its connection, so that the browser reports a failure.
+/// Streams a topic's records as a file download. If it cannot be completed, the connection is aborted, so that the browser reports a
+/// failure.
 pub(super) async fn download(
     call: Call,
     Path(topic): Path<String>,
@@ -166,7 +167,7 @@ pub(super) async fn download(
             let _ = out.sender.blocking_send(Err(io::Error::other("the download is incomplete")));
         }
     });
-    // The broker has confirmed the name, so it has only letters, digits, `.`, `_` and `-`.
+    // The file name needs no escaping: the topic exists, so its name has only letters, digits, `.`, `_` and `-`.
     Ok(([(header::CONTENT_DISPOSITION, format!("attachment; filename=\"{topic}.{extension}\""))], response)
         .into_response())
 }

@@ -1,4 +1,4 @@
-//! Sign-in, and the names for the command palette.
+//! The console's routes for signing in, and for listing the resource names that its command palette searches.
 
 use std::sync::Arc;
 

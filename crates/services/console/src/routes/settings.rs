@@ -14,7 +14,7 @@ use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::only;
 
-/// By their codes in DescribeConfigs.
+/// The names of the config sources, indexed by their codes in DescribeConfigs.
 const SOURCES: [&str; 9] = [
     "UNKNOWN",
     "DYNAMIC_TOPIC_CONFIG",
@@ -77,7 +77,7 @@ pub(super) async fn describe(call: &Call, resource: ConfigResource) -> Result<Ve
 fn setting(entry: DescribeConfigsResourceResult, own_source: i8) -> Setting {
     let name = |names: &[&str], code: i8| (*names.get(code as usize).unwrap_or(&names[0])).to_owned();
     let overridden = entry.config_source == own_source;
-    // A synonym in other units, such as log.retention.hours, is not this setting's value.
+    // Do not take the fallback value from a synonym with another unit, such as `log.retention.hours`.
     let unit = |name: &str| name.rsplit('.').next().map(str::to_owned);
     let fallback = entry
         .synonyms
@@ -97,7 +97,7 @@ fn setting(entry: DescribeConfigsResourceResult, own_source: i8) -> Setting {
     }
 }
 
-/// Apache Kafka's descriptions are HTML.
+/// Strips the HTML tags from one of Apache Kafka's setting descriptions.
 fn without_tags(html: &str) -> String {
     let (mut text, mut rest) = (String::new(), html);
     while let Some((before, after)) = rest.split_once('<') {

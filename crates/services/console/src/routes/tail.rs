@@ -1,5 +1,5 @@
-//! The live tail. Each step scans backward from the ends of the partitions to where the last step began, so a tail that cannot keep
-//! up shows the newest records and counts the others. It holds no records between steps.
+//! Streams a topic's new records to the console. Each refresh scans backward from the end offsets to those of the previous refresh. If
+//! too many records have arrived, it shows the newest and only counts the rest. No records are buffered between refreshes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -17,7 +17,7 @@ use crate::records::{Decoder, Event, Limits, Plan, Scan, Selection, format_curso
 use crate::stream::{self, Sender, push_line};
 
 const INTERVAL: Duration = Duration::from_millis(250);
-/// An idle tail sends an event this often, which also finds a connection that has ended.
+/// The interval between keep-alive events while a tailed topic has no new records. Sending them also detects closed connections.
 const HEARTBEAT: Duration = Duration::from_secs(5);
 const STEP_LIMITS: Limits = Limits { rows: 100, bytes: 8 << 20, time: Duration::from_secs(1) };
 
@@ -29,7 +29,7 @@ struct Tail {
     decoder: Decoder,
     /// The next offset of each partition.
     positions: BTreeMap<i32, i64>,
-    /// The partitions whose offsets were not known in the last step. They are reported once.
+    /// The partitions whose offset lookup failed in the previous step, kept so that each failure is reported only once.
     failing: BTreeSet<i32>,
     last_sent: Option<Instant>,
 }
@@ -53,7 +53,7 @@ pub(super) async fn tail(
         topic,
         query,
     };
-    // A partition that is down now starts at its end when it returns; one that is added later, at its start.
+    // Tail a currently unavailable partition from its end once it recovers. A partition that is added later is read from its start.
     let unknown = plan.failures.iter().map(|(partition, _)| (*partition, i64::MAX));
     let tail = Tail { positions: unknown.chain(tail.positions).collect(), ..tail };
     let (sender, response) = stream::response(stream::JSON_LINES);

@@ -47,7 +47,8 @@ pub(super) async fn create(call: Call, Json(request): Json<CreateTopic>) -> Resu
     Ok(DONE)
 }
 
-/// Brokers learn of a change shortly after the controller has confirmed it. The page that the user sees next should show it.
+/// Waits briefly until a topic change is visible in the metadata, so that the next page shows it. Brokers apply a change after the
+/// controller has confirmed it.
 async fn wait_for(call: &Call, name: &str, is_visible: impl Fn(Option<TopicMetadata>) -> bool) {
     let wait = async {
         while !is_visible(call.kafka.topic(name).await.ok()) {
@@ -113,7 +114,7 @@ pub(super) async fn history(
 ) -> Result<Json<Chart>> {
     call.kafka.topic(&name).await?;
     let mut chart = call.console.history.chart((Scope::Topic, &name), &["records_in", "size_bytes"], &query);
-    // Sizes come from DescribeLogDirs.
+    // Hide the size series without DESCRIBE on the cluster, because the sizes come from DescribeLogDirs.
     if !call.caller.may(AclOperation::Describe, headwater_host::Resource::Cluster).await? {
         chart.series[1].values.fill(None);
     }

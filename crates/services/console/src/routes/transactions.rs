@@ -17,7 +17,7 @@ use crate::kafka::{all, only, partition};
 
 const MAX_TRANSACTIONS: usize = 1_000;
 
-/// Open transactions come first, the oldest at the top.
+/// Lists and describes the transactions that match `filter`. Open transactions are sorted first, starting with the oldest.
 pub(super) async fn describe(call: &Call, filter: TransactionFilter) -> Result<Vec<Transaction>> {
     let work = async move |admin: &Admin| {
         let mut listed = admin.list_transactions(&filter).await?;
@@ -25,7 +25,7 @@ pub(super) async fn describe(call: &Call, filter: TransactionFilter) -> Result<V
         let ids: Vec<_> = listed.into_iter().take(MAX_TRANSACTIONS).map(|it| it.transactional_id).collect();
         Ok(admin.describe_transactions(&ids).await)
     };
-    // A transactional id can expire between ListTransactions and DescribeTransactions.
+    // Skip transactional ids that cannot be described, because one can expire between ListTransactions and DescribeTransactions.
     let described = call.kafka.run(work).await?.into_iter().filter_map(|(id, it)| Some((id, it.ok()?)));
     let transactions = described.map(|(transactional_id, it)| {
         use TransactionState::{Ongoing, PrepareAbort, PrepareCommit};
@@ -56,7 +56,7 @@ pub(super) async fn list(call: Call) -> Result<Json<Vec<Transaction>>> {
 pub(super) async fn abort(call: Call, Json(request): Json<AbortTransaction>) -> Result<StatusCode> {
     let ids = [request.transactional_id.clone()];
     let work = async move |admin: &Admin| {
-        // Fencing an id that does not exist would create it.
+        // Check that the transactional id exists, because fencing an unknown id would create it.
         only(admin.describe_transactions(&ids).await)?;
         all(admin.fence_producers(&ids).await)
     };

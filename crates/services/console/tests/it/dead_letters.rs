@@ -12,7 +12,7 @@ pub fn letter(topic: &str, source: &str, value: impl Into<Vec<u8>>) -> Record {
         .with_header("__streams.errors.exception", "E")
 }
 
-/// The last event of a stream.
+/// Sends a console request with a streamed JSON Lines response, and returns the last line.
 #[track_caller]
 pub fn outcome(world: &World, line: &str, request: Value) -> Value {
     let reply = world.send(line, request);

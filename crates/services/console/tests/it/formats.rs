@@ -11,7 +11,7 @@ fn input(kind: &str, text: &str) -> Value {
     json!({"type": kind, "text": text})
 }
 
-/// Produces from the form, and returns the record as the panel gets it.
+/// Produces a record through the console's API, and returns it as read back through that API.
 fn round_trip(world: &World, key: Value, value: Value) -> Value {
     let produced = world.send("POST /topics/t/records", json!({"key": key, "value": value})).ok();
     world.get(&format!("/topics/t/records/0/{}", produced["offset"].as_str().unwrap())).ok()
@@ -116,7 +116,7 @@ fn records_with_schemas_go_through_the_registry() {
     );
     world.get("/registry/subjects/%2E%2e/config").error(400, "segment");
 
-    // A console of its own, in front of the same brokers, with the first one's registry as an outside registry.
+    // Start a second console for the same brokers, which uses the first one's schema registry as an external registry.
     let registry = format!("{}/registry", world.url());
     let bootstrap = world.broker.bootstrap_servers().to_owned();
     let outside = World::with(TestBroker::builder(), &[("schema.registry.url", &registry)], |options| {

@@ -1,4 +1,4 @@
-//! Lag, stuck groups, rebalances, resets and history.
+//! Tests of the console's consumer group API: lag, stuck groups, rebalances, offset resets and history.
 
 use std::time::Duration;
 
@@ -139,7 +139,7 @@ fn reset_undo_and_delete(world: &World, kind: &str, records: i64, lag: i64) {
     let undo = world.send(&at("PUT /group/offsets"), json!({"changes": plan["changes"]})).ok();
     wait_for_lag(records);
     world.send(&at("PUT /group/offsets"), undo).ok();
-    // A share group gets its start offset back, but not its acknowledgements after that offset.
+    // Undoing the reset restores a share group's start offset, but not its later acknowledgements, so those records count as lag again.
     wait_for_lag(records - number(&plan["changes"][0]["old"]));
     world.send(&at("DELETE /group"), Value::Null).ok();
     assert_eq!(world.get("/groups").ok(), json!([]));
@@ -153,7 +153,8 @@ fn a_share_group_has_members_and_lag_and_can_be_reset() {
     // The share group starts at the log end offset as of its first fetch, so produce until a record arrives.
     let mut records = 0;
     while block_on(consumer.poll(Duration::from_millis(200))).unwrap().is_empty() {
-        // As in Kafka, the stored start offset is that before the last acknowledgement, so lag in time can count from this record.
+        // Backdate this record, because the time lag may be measured from it: as in Kafka, the stored start offset predates the last
+        // acknowledgement.
         world.produce([Record::new("t", "a").with_timestamp(now_ms() - 60_000)]);
         records += 1;
     }
@@ -265,7 +266,7 @@ fn a_stuck_group_is_a_problem_with_its_record_its_history_and_its_rebalance() {
     world.send(&format!("PUT /group/offsets?id={}", encoded(ID)), change).error(409, "has members");
     block_on(consumer.close()).unwrap();
 
-    // Only the file can know the old lag.
+    // Look for the earlier lag in the chart. After a restart it can only come from the history file.
     let has_old_lag = |world: &World| {
         let chart = world.get(&format!("/group/history?id={}", encoded(ID))).ok();
         chart["series"][0]["values"]

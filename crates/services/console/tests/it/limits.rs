@@ -1,4 +1,4 @@
-//! The shared budget, and requests that are refused.
+//! Tests the console's resource limits for topic scans, and the requests that it rejects.
 
 use std::io::Read as _;
 
@@ -29,7 +29,8 @@ fn permits_are_shared_and_return_when_a_connection_ends() {
     let mut world =
         World::new(TestBroker::builder().topic("t", 1), &[("max.tails", "1"), ("max.searches", "1")]);
     world.produce((0..40).map(|_| Record::new("t", vec![0xff; 500_000])));
-    // A download that is not read holds its permit: it is far larger than the sockets' buffers.
+    // Open a tail and a download without reading them, to use up both concurrency limits. The download stays active because it is far
+    // larger than the socket buffers.
     let held =
         ["tail", "download?format=csv"].map(|path| world.open(&format!("GET /api/topics/t/{path}"), "", b""));
     world.get("/topics/t/tail").error(429, "max.tails");

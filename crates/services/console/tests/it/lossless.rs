@@ -18,7 +18,7 @@ fn register(world: &World, subject: &str, kind: &str, schema: &str) -> Value {
         .take()
 }
 
-/// Avro strings as keys, in any partition, with tombstones and with timestamps in any order.
+/// Generates random records with Avro string keys, random partitions, out-of-order timestamps and some tombstones.
 fn random_records(random: &mut Random, base: i64) -> Vec<Record> {
     let record = |number: usize| Record {
         topic: "t".to_owned(),
@@ -127,7 +127,8 @@ fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
         "PROTOBUF",
         "syntax = 'proto3'; message Placed { string memo = 1; } message Refunded { string memo = 1; }",
     );
-    // A Debit; a Refunded with an unknown field; MessagePack with an integer as a key and a binary value.
+    // Test values: a `Debit` record, a Protobuf `Refunded` with an unknown field, and a MessagePack map with an integer key and a binary
+    // value.
     let values = |memo: u8| {
         [
             vec![0, 0, 0, 0, 1, 2, memo, 2, 14],

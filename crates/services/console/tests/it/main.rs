@@ -1,4 +1,4 @@
-//! The console's API over HTTP, in front of a broker in this process.
+//! Integration tests of the console's HTTP API against an in-process broker.
 #![allow(clippy::unwrap_used)]
 
 mod administration;

@@ -64,7 +64,7 @@ fn filters_find_words_keys_and_expressions() {
     world.produce((0..40).map(|n| {
         Record::new("t", flight(n)).with_key(format!("k{}", n % 10)).with_header("n", format!("h{n}."))
     }));
-    // Where librdkafka's CRC-32 puts "123456789", and a partition to which it does not hash.
+    // The partition that librdkafka's CRC-32 partitioner chooses for the key "123456789".
     let by_crc = (0xCBF4_3926_u32 % 12) as i32;
     world.produce([
         Record::new("t", "a").with_key("123456789").with_partition(by_crc),
@@ -117,7 +117,8 @@ fn a_compacted_topic_shows_its_gaps_and_its_latest_values() {
     let record = |key: &str, size: usize| {
         Record::new("t", vec![b'v'; size]).with_key(key).with_partition(0).with_timestamp(old)
     };
-    // More than two chunks lie just before the gap, so the window that crosses it has to shrink again.
+    // Write more than two chunks of records just before the compaction gap, so that a backward scan must shrink its fetch window after
+    // crossing the gap.
     world.produce(
         (0..800).map(|n| record(&format!("k{n}"), 2_000)).chain((0..5_000).map(|_| record("busy", 1))),
     );

@@ -12,7 +12,7 @@ use crate::support::World;
 const PLAIN: &str =
     r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
 
-/// The services run as the super user `admin`.
+/// Starts a broker with SASL, and services that authenticate as the super user `admin`.
 fn secured() -> World {
     let broker = TestBroker::builder()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
@@ -222,7 +222,7 @@ fn a_redrive_has_the_rights_of_its_caller() {
     );
 }
 
-/// The routes come from the tables in the API's headers, so a new route that changes something cannot be forgotten.
+/// The test takes the routes from the tables in the module docs of `src/api`, so it also covers newly added routes.
 #[test]
 fn read_only_mode_refuses_every_change() {
     let world = World::new(TestBroker::builder().topic("t", 1), &[("read.only", "true")]);

@@ -59,7 +59,7 @@ impl Reply {
     }
 }
 
-/// The events of a scan.
+/// The JSON events in the response to one record scan request.
 pub struct Page(pub Vec<Value>);
 
 impl Page {
@@ -88,7 +88,7 @@ impl World {
         Self::with(broker, settings, |_| {})
     }
 
-    /// `settings` are the console's, without their prefix.
+    /// Starts a test broker and its services. `settings` are console settings without their prefix.
     pub fn with(broker: Builder, settings: &[(&str, &str)], adjust: impl FnOnce(&mut Options)) -> Self {
         let parent = TempDir::new("console");
         let directory = parent.join("data.services");
@@ -141,7 +141,7 @@ impl World {
         Reply { status: head[9..12].parse().unwrap(), head, body }
     }
 
-    /// `line` is a method and a path below `/api`.
+    /// Sends a JSON request. `line` is the method and a path relative to `/api`.
     pub fn send(&self, line: &str, body: Value) -> Reply {
         let body = if body.is_null() { String::new() } else { body.to_string() };
         self.raw(&line.replacen(' ', " /api", 1), "Content-Type: application/json\r\n", body.as_bytes())
@@ -164,7 +164,7 @@ impl World {
         page
     }
 
-    /// Follows the cursors to the end, and returns all pages as one.
+    /// Scans a topic page by page to its end, and returns all pages concatenated.
     pub fn scan_all(&self, topic: &str, start: &str, query: &str) -> Page {
         let mut all = self.scan(topic, &format!("start={start}&{query}"));
         while all.end()["reason"] != "exhausted" {
@@ -201,7 +201,7 @@ pub fn now_ms() -> i64 {
     std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64
 }
 
-/// A 64-bit number, which travels as text.
+/// Parses a 64-bit integer, which the API encodes as a JSON string.
 pub fn number(text: &Value) -> i64 {
     text.as_str().unwrap().parse().unwrap()
 }

@@ -17,7 +17,7 @@ use headwater_testkit::TempDir;
 const PATIENCE: Duration = Duration::from_secs(120);
 const SHORT: Duration = Duration::from_millis(50);
 
-/// A broker with the topic `t` that creates no other by itself, and the path of a store.
+/// The test fixture: a broker with the topic `t` and topic auto-creation disabled, and a temporary directory for the failure store.
 struct World {
     broker: TestBroker,
     directory: TempDir,
@@ -114,7 +114,7 @@ async fn a_rejected_record_is_kept_and_blocks_no_other() {
     let keyed = |value: &[u8]| Record::new("table", value).with_key("k");
     let large = keyed(&[0; 2 << 20]);
     assert!(matches!(producer.send(large.clone()).await.unwrap_err().error, Error::Client(_)));
-    // A compacted topic rejects the whole batch of a record without a key.
+    // Include a record without a key, which makes the compacted topic reject its whole batch.
     for record in [keyed(b"a"), keyed(b"b"), Record::new("table", "no key"), keyed(b"c"), large, keyed(b"d")]
     {
         assert_eq!(producer.send(record).await, Ok(Outcome::Stored));

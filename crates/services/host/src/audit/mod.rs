@@ -57,7 +57,8 @@ impl AuditLog {
         lock(&self.exemptions).insert(service, exemption);
     }
 
-    /// Remembers the user of a successful authentication, and returns whether the user is known. An unknown name may be a password.
+    /// Remembers the user of a successful authentication, and returns whether `user` has ever authenticated. An unknown name must not be
+    /// logged, because it may be a mistyped password.
     fn note_authentication(&self, user: &str, outcome: Outcome) -> bool {
         let mut known = lock(&self.known_users);
         if outcome != Outcome::Success {
@@ -82,7 +83,7 @@ impl AuditLog {
     }
 }
 
-/// Records events with the service and the client address of one request, in whose extensions it is. It never waits.
+/// An HTTP request extension that records audit events with the request's service name and client address. Recording never blocks.
 #[derive(Clone, Default)]
 pub struct Auditor(Option<(Arc<AuditLog>, &'static str, IpAddr)>);
 
@@ -119,7 +120,7 @@ pub fn change(action: &str, status: StatusCode) -> Event {
     event.error(status.to_string())
 }
 
-/// An authenticated request in progress. It is recorded when it is dropped, so also after a timeout or a panic.
+/// A guard for an authenticated HTTP request in progress. The audit event is recorded on drop, so timeouts and panics are audited too.
 pub(crate) struct AuditedRequest {
     auditor: Auditor,
     user: String,

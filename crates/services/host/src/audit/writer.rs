@@ -12,7 +12,7 @@ use crate::clients::{Clients, metadata_request};
 use crate::metrics::Metrics;
 use crate::tasks::Tasks;
 
-/// The pause between two rounds of writes.
+/// The interval at which buffered audit events are produced.
 const INTERVAL: Duration = Duration::from_millis(250);
 /// How long writes fail before a warning, and the time between warnings.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
@@ -27,7 +27,7 @@ impl AuditLog {
         tasks.spawn("host/audit".to_owned(), async move {
             token.run_until_cancelled(self.run(&clients)).await;
             lock(&self.buffer).advance(u64::MAX);
-            // After a failure or a timeout, the events are still in the buffer.
+            // Try a final write. Audit events that remain buffered after a failure or a timeout are logged instead.
             let _ = tokio::time::timeout(STOP_TIMEOUT, self.write_queued(&clients)).await;
             for event in lock(&self.buffer).drain() {
                 tracing::info!(event = event.to_json(), "an audit event was not written before the shutdown");
@@ -88,7 +88,7 @@ impl AuditLog {
     }
 }
 
-/// Fails if the topic does not exist, which a producer would auto-create with the wrong settings.
+/// The audit topic's partition count. Fails if the topic does not exist, because a producer would auto-create it with the wrong settings.
 async fn partition_count(clients: &Clients) -> Result<usize> {
     let request = metadata_request([TOPIC].into_iter());
     let response =

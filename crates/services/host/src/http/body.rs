@@ -19,7 +19,7 @@ pub(super) struct BodyReader {
     memory: Arc<Semaphore>,
 }
 
-/// A body's share of the memory for bodies, until its request has a response.
+/// The memory reserved for one HTTP request body from the shared limit. It is held until the request has a response.
 pub(super) type Reservation = Option<OwnedSemaphorePermit>;
 
 impl BodyReader {
@@ -27,7 +27,7 @@ impl BodyReader {
         Self { max_bytes, memory: Arc::new(Semaphore::new(max_bytes * MAX_FULL_BODIES)) }
     }
 
-    /// Memory is taken as bytes arrive, never from the announced length.
+    /// Reads a request body within the size limit. Memory is reserved as bytes arrive, never based on `Content-Length`.
     pub(super) async fn read(&self, mut body: Body) -> Result<(Bytes, Reservation), HttpError> {
         let too_large = || {
             let message = format!(
@@ -96,7 +96,7 @@ mod tests {
 
     use super::*;
 
-    /// A random value and its depth. Its strings are full of JSON's syntax.
+    /// Generates a random JSON value and returns it with its nesting depth. Its strings contain quotes, backslashes and brackets.
     fn value(next: &mut impl FnMut(usize) -> usize, levels: usize) -> (Value, usize) {
         let text: String = (0..next(6)).map(|_| ['"', '\\', '[', ']', '{', '}', 'é'][next(7)]).collect();
         if levels == 0 || next(4) == 0 {

@@ -22,7 +22,7 @@ use crate::service::Service;
 /// How long a scrape waits for a broker to authorize it. The unrestricted metrics are also served during an outage.
 const AUTHORIZATION_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The host's routes as a service, so that the same guards and limits apply to them.
+/// The host's built-in HTTP routes, defined as a service so that they get the same request checks and limits as all others.
 pub(crate) static HOST: Service = Service::new("host", "", start);
 
 #[derive(Clone, Serialize)]

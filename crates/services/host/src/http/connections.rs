@@ -169,7 +169,7 @@ impl Server {
         if connection.is_excess { SETUP_TIMEOUT } else { self.idle_timeout }
     }
 
-    /// The connection is idle, and is closed, after a whole period in which no response was open.
+    /// Serves an HTTP/2 connection, and closes it after a full idle timeout without an open response.
     async fn serve_http2(
         self: &Arc<Self>,
         stream: impl AsyncRead + AsyncWrite + Unpin,

@@ -1,6 +1,7 @@
-//! Checks of a request's headers that keep a web page from using a local node through its visitor's browser.
+//! Request header checks against CSRF and DNS rebinding, so that a web page cannot use a local node through its visitor's browser.
 //!
-//! `Host` stops DNS rebinding, `Origin` stops requests across sites, and refusing forms stops browsers that send no `Origin`.
+//! Checking the `Host` header prevents DNS rebinding. Checking `Origin` prevents cross-site requests, and rejecting form content types
+//! covers browsers that send no `Origin`.
 
 use std::net::IpAddr;
 
@@ -18,7 +19,7 @@ pub(super) fn check_host(headers: &HeaderMap, allowed: &[String]) -> Result<(), 
     for value in headers.get_all(header::HOST) {
         let authority = Authority::try_from(value.as_bytes()).ok().filter(|it| !it.as_str().contains('@'));
         let host = authority.as_ref().map_or("", |it| it.host().trim_matches(['[', ']']));
-        // No DNS record can make a browser send 0.0.0.0, and scripts use it for the local machine.
+        // Also accept the host 0.0.0.0: scripts use it for the local machine, and DNS rebinding cannot make a browser send it.
         let is_local = is_loopback(host) || host.parse::<IpAddr>().is_ok_and(|it| it.is_unspecified());
         if !is_local && !allowed.iter().any(|name| name.eq_ignore_ascii_case(host)) {
             let message = format!(
@@ -52,7 +53,8 @@ pub(super) fn media_type(headers: &HeaderMap) -> String {
     value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 
-/// Some clients send a content type with every request, so without a body only a posted form is refused.
+/// Rejects forms and unsupported content types. Without a body only a form POST is rejected, because some clients send a content type
+/// with every request.
 pub(super) fn check_media_type(
     method: &Method,
     media_type: &str,

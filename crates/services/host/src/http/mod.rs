@@ -1,4 +1,4 @@
-//! From a socket to a service's router: connections, then the route, the guards and the body of each request.
+//! The HTTP server: accepts connections, then routes each request, checks it, and passes it with its body to a service's router.
 
 mod body;
 pub(crate) mod builtin;

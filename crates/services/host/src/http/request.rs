@@ -1,4 +1,4 @@
-//! One request: guards, authentication, body, the service's router, and the format of errors.
+//! The handling of one HTTP request: preliminary checks, authentication, reading the body, routing to the service, and formatting errors.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use crate::config::Config;
 use crate::context::Common;
 use crate::error::HttpError;
 
-/// The longest plain-text error that is rewritten with its text.
+/// The size limit of a plain-text error body whose message is kept when it is converted to the service's error format.
 const MAX_ERROR_BYTES: usize = 1 << 20;
 /// The largest body that is read without credentials.
 const MAX_OPEN_BODY_BYTES: u64 = 32 << 10;
@@ -46,7 +46,7 @@ pub(crate) struct Handler {
     common: Arc<Common>,
     allowed_hosts: Vec<String>,
     bodies: BodyReader,
-    /// A handler outlives a client that disconnects, so the limit of connections alone does not bound them.
+    /// Limits concurrent request handlers. The connection limit does not, because a handler keeps running after its client disconnects.
     handlers: Arc<Semaphore>,
     timeout: Duration,
     /// Connections and requests in progress.
@@ -56,7 +56,7 @@ pub(crate) struct Handler {
 impl Handler {
     pub(crate) fn new(config: &Config, common: Arc<Common>) -> Self {
         let mut allowed_hosts = config.host.list("allowed.hosts").to_vec();
-        // Other instances on this machine connect through the advertised host name.
+        // Allow the advertised host name in the `Host` header, because other instances on this machine connect through it.
         allowed_hosts.push(common.advertised.host.clone());
         allowed_hosts.extend(common.relying_party.as_ref().map(|party| party.console_host()));
         Self {
@@ -108,7 +108,8 @@ impl Handler {
         response
     }
 
-    /// The request with its caller and its whole body. The body of a request that is refused is not read.
+    /// Checks an HTTP request's limits, headers and credentials, and returns it with its authenticated caller and buffered body. The body
+    /// of a rejected request is not read.
     async fn admit(
         &self,
         mount: &Mount,
@@ -147,14 +148,16 @@ impl Handler {
         )?;
         let late = |_| self.timed_out(StatusCode::REQUEST_TIMEOUT, "The request body did not arrive");
         let (bytes, reservation) = timeout_at(deadline, self.bodies.read(body)).await.map_err(late)??;
-        // Services also read JSON from bodies of type application/octet-stream, or without a type.
+        // Check JSON nesting for all bodies except text and uploads, because services also parse JSON sent as `application/octet-stream`
+        // or without a type.
         if !media_type.starts_with("text/") && !(mount.service.is_upload)(parts.uri.path()) {
             check_nesting(&bytes)?;
         }
         Ok((Request::from_parts(parts, bytes.into()), reservation))
     }
 
-    /// A session's credentials are put into the headers, so that a service can act for the caller at another service.
+    /// Authenticates a request. A session's credentials are copied into the headers, so that a service can call another on the caller's
+    /// behalf.
     async fn caller(
         &self,
         mount: &Mount,
@@ -182,7 +185,7 @@ impl Handler {
         let outcome = timeout_at(deadline, credentials.authenticate(&self.common)).await.map_err(late)?;
         let event = |outcome| Event::new(Category::Authentication, outcome, "Authenticate");
         match &outcome {
-            // A session's authentication was already audited at its sign-in.
+            // Audit a successful authentication only without a session, because a session was already audited at sign-in.
             Ok((caller, _)) if session.is_none() => {
                 auditor.record(Some(caller.name()), event(Outcome::Success))
             }
@@ -223,7 +226,7 @@ impl Handler {
             }
             outcome
         });
-        // The outer limit also holds for a handler that does not yield.
+        // Apply the deadline outside the handler's task too, so that it holds even if the handler never yields.
         match timeout_at(deadline, task).await {
             Ok(Ok(Ok(Ok(response)))) => Ok(response),
             Ok(Err(_)) => Err(HttpError::new(

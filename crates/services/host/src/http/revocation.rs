@@ -33,7 +33,7 @@ impl Credentials {
         if body.size_hint().exact().is_some() {
             return body;
         }
-        // A task of its own, because the body is not polled while the client does not read.
+        // Recheck the credentials in a separate task, because the response body is not polled while the client does not read.
         let revoked = AbortOnDropHandle::new(tokio::spawn(self.until_revoked(Arc::clone(common))));
         Body::new(Guarded { body, revoked: Some(revoked) })
     }
@@ -47,11 +47,12 @@ impl Credentials {
         }
     }
 
-    /// The checks also refresh the token of a sign-on session.
+    /// Periodically re-authenticates the credentials, and returns when they are rejected. This also refreshes the token of a single
+    /// sign-on session.
     async fn until_revoked(self, common: Arc<Common>) {
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
-            // An outage of the brokers revokes nothing.
+            // Only a 401 counts as a revocation, so that a broker outage does not end the response.
             let outcome = self.authenticate(&common).await;
             if outcome.is_err_and(|error| error.status == StatusCode::UNAUTHORIZED) {
                 return tracing::info!("ending a response, because its credentials are no longer valid");
@@ -62,7 +63,7 @@ impl Credentials {
 
 struct Guarded {
     body: Body,
-    /// The task that completes when the credentials are revoked; `None` after that.
+    /// A task that completes when the caller's credentials are revoked; `None` once it has completed.
     revoked: Option<AbortOnDropHandle<()>>,
 }
 

@@ -23,12 +23,12 @@ pub(crate) struct Mount {
 
 impl Mount {
     pub(crate) fn new(service: &Service, router: Router, clients: Clients) -> Arc<Self> {
-        // The host has applied its own limit before the router sees a body.
+        // Disable axum's body size limit, because the host has already applied its own.
         Arc::new(Self { service: *service, router: router.layer(DefaultBodyLimit::disable()), clients })
     }
 }
 
-/// The services of one listener, each with its prefix there.
+/// The services that one HTTP listener serves, each with its URL path prefix.
 pub(crate) struct Routes {
     pub(crate) services: Vec<(&'static str, Arc<Mount>)>,
     /// Serves `/health`, `/metrics`, `/platform`, `/services` and all paths that no service has.
@@ -36,8 +36,8 @@ pub(crate) struct Routes {
 }
 
 impl Routes {
-    /// The mount for a path, and the prefix to remove from it. On the path of a page, a request that accepts a service's own media type
-    /// goes to that service, so `/schemas` is a page for a browser and a listing for a registry's client.
+    /// Finds the service that handles a URL path, and the prefix to strip from the path. If a console page has the same path, the
+    /// `Accept` header decides: `/schemas` is a page for a browser, and an API call for a schema registry client.
     pub(super) fn find(&self, path: &str, accept: &str) -> (&Arc<Mount>, &'static str) {
         let is_below =
             |prefix: &str| path.strip_prefix(prefix).is_some_and(|it| it.is_empty() || it.starts_with('/'));

@@ -22,7 +22,7 @@ const RETRY_BACKOFF: Duration = Duration::from_secs(2);
 /// The maximum lifetime of a session.
 const MAX_LIFETIME: Duration = Duration::from_secs(86_400);
 
-/// The token that the brokers get.
+/// The OAuth token with which a signed-in user's session authenticates to the brokers, with its refresh and expiry times.
 struct BrokerToken {
     text: String,
     authorization: HeaderValue,
@@ -73,13 +73,13 @@ pub(crate) struct Grant {
     provider: Arc<Provider>,
     user: String,
     state: Mutex<State>,
-    /// Locked during a refresh: a provider may end a session whose refresh token is used twice.
+    /// The OAuth refresh token. It is locked during a refresh, because a provider may end a session whose refresh token is used twice.
     refresh_token: Arc<tokio::sync::Mutex<Option<String>>>,
     shared_token: RenewableToken,
 }
 
 impl Grant {
-    /// Fails unless a broker accepts the token.
+    /// Creates a session's token state from the provider's tokens. Fails unless a broker accepts the token.
     pub(crate) async fn new(
         provider: Arc<Provider>,
         tokens: Tokens,
@@ -165,7 +165,7 @@ impl Grant {
                 }
             }
         });
-        // Joining the task fails only at shutdown.
+        // Ignore a join error of the token refresh task, which occurs only at shutdown.
         let _ = task.await;
     }
 

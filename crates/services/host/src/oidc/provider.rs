@@ -24,7 +24,7 @@ use crate::peers::Peers;
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_RESPONSE_BYTES: usize = 1 << 20;
 const METADATA_LIFETIME: Duration = Duration::from_secs(600);
-/// A failed discovery is remembered too, because it takes no credentials to start one.
+/// How long a failed OIDC discovery is cached. Failures are cached because unauthenticated requests can trigger a discovery.
 const FAILURE_LIFETIME: Duration = Duration::from_secs(1);
 
 /// The discovery document.
@@ -95,14 +95,14 @@ impl Provider {
         Ok(Arc::new(metadata))
     }
 
-    /// The keys are fetched for each sign-in, so a rotation needs no handling.
+    /// Fetches the provider's signing keys (JWKS). They are fetched for each sign-in, so key rotation needs no handling.
     pub async fn keys(&self) -> Result<KeySet, HttpError> {
         let url = self.metadata().await?.jwks_uri.clone();
         let document = self.send("key", Request::get(url), String::new()).await?;
         KeySet::of(&document).ok_or_else(|| failed("key", "the response is not a JWKS"))
     }
 
-    /// 401 if the provider refuses the code or the refresh token.
+    /// Requests tokens from the token endpoint. Fails with 401 if the provider rejects the authorization code or refresh token.
     pub async fn tokens(&self, grant: &[(&str, &str)]) -> Result<Tokens, HttpError> {
         let Registration { client_id, client_secret, .. } = &self.registration;
         let metadata = self.metadata().await?;
@@ -142,7 +142,7 @@ impl Provider {
             return serde_json::from_slice(&body)
                 .map_err(|_| failed(purpose, "the response is not the expected JSON"));
         }
-        // The description of an error can echo the request.
+        // Report only the OAuth error code, because the error description can echo the request.
         match serde_json::from_slice::<Value>(&body).unwrap_or_default()["error"].as_str() {
             Some(code) if matches!(status.as_u16(), 400 | 401 | 403) => Err(unauthorized(format!(
                 "The identity provider refused the {purpose} request: {}.",
@@ -160,7 +160,7 @@ fn failed(purpose: &str, cause: impl std::fmt::Display) -> HttpError {
     )
 }
 
-/// An error code of RFC 6749, and no other text.
+/// Returns `text` if it has the form of an RFC 6749 error code, and otherwise "unknown error".
 pub(crate) fn error_code(text: &str) -> &str {
     let is_code = text.len() <= 64 && text.bytes().all(|it| it.is_ascii_lowercase() || it == b'_');
     if is_code { text } else { "unknown error" }

@@ -22,7 +22,7 @@ pub(crate) struct Registration {
 }
 
 impl Registration {
-    /// `None` if single sign-on is not configured.
+    /// Reads and validates the OIDC settings; `None` if single sign-on is not configured.
     pub(crate) fn read(settings: &Settings, authenticates: bool) -> Result<Option<Self>, StartError> {
         let optional = |name: &str| {
             settings.text(&format!("oidc.{name}")).filter(|it| !it.is_empty()).map(str::to_owned)
@@ -67,7 +67,7 @@ impl Registration {
     }
 }
 
-/// The host of a URL to which codes and tokens may be sent.
+/// The URL's host if authorization codes and tokens may be sent there: it must use HTTPS or be a loopback address.
 pub(super) fn secure_host(text: &str) -> Option<String> {
     let url = Uri::try_from(text).ok().filter(|_| !text.contains('#'))?;
     let host = url.authority().filter(|it| !it.as_str().contains('@'))?.host();

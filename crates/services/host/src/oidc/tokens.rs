@@ -1,4 +1,4 @@
-//! What the console reads in the provider's tokens. Only the brokers decide whether a token gives access.
+//! Reads and checks the OIDC provider's tokens for the console's sign-in. Only the brokers decide whether a token grants access.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -45,7 +45,8 @@ pub(super) fn remaining_lifetime(claims: &Claims) -> Duration {
     Duration::from_millis(expiry_ms.unwrap_or(0)).saturating_sub(now)
 }
 
-/// A broker does not tell a client why it refuses a token, so this names the claims that are most often the cause.
+/// Builds a hint for a rejected token that shows its issuer and audience, the most common causes, because the broker does not tell
+/// clients the reason.
 pub(super) fn refusal_hint(claims: &Claims) -> String {
     format!(
         "The token has the issuer \"{:.200}\" and the audience \"{:.200}\". Compare them with the brokers' \

@@ -1,6 +1,6 @@
 //! What a node passes to its child process over a Unix socket: the listening sockets, then the options as JSON.
 //!
-//! The options have secrets, which any user of the machine could read on a command line.
+//! The options are not passed on the command line, where any user of the machine could read the secrets in them.
 
 use std::io::{self, BufReader, IoSlice, IoSliceMut, Write as _};
 use std::mem::MaybeUninit;
@@ -27,12 +27,12 @@ pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub(super) struct Message {
     /// The node's process id.
     pub(super) parent: u32,
-    /// The node's version. On macOS, a child that starts after an upgrade runs the new executable.
+    /// The parent node's version, which can differ from the child's: on macOS, a child started after an upgrade runs the new executable.
     pub(super) version: String,
     pub(super) options: Options,
 }
 
-/// Closes the socket, which ends the message.
+/// Sends the listening sockets and the options to the child process, then closes the socket to end the message.
 pub(super) fn send(mut socket: UnixStream, message: &Message, listeners: &Listeners) -> io::Result<()> {
     let descriptors: Vec<_> = listeners.sockets.iter().map(TcpListener::as_fd).collect();
     let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
@@ -54,7 +54,7 @@ pub(super) fn receive(socket: &UnixStream) -> io::Result<(Message, Listeners)> {
             sockets.extend(descriptors.map(TcpListener::from));
         }
     }
-    // This process has not started a child yet, so none has inherited the sockets.
+    // Set close-on-exec on the received sockets. No child process can have inherited them yet, because none has been started.
     sockets.iter().try_for_each(|socket| fcntl_setfd(socket, FdFlags::CLOEXEC))?;
     Ok((serde_json::from_reader(BufReader::new(socket))?, Listeners::of(sockets)?))
 }

@@ -60,7 +60,7 @@ pub fn run_child(table: &[&'static Service]) -> Result<(), StartError> {
         headwater_runtime::os::become_dependent_child()?;
         let (message, listeners) =
             handoff::receive(&UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?))?;
-        // The parent process may have ended before the parent-death signal was set.
+        // Check that the parent process is alive, because it may have exited before the parent-death signal was set.
         if getppid().map(|pid| pid.as_raw_pid().unsigned_abs()) != Some(message.parent) {
             return Err(io::Error::other("the node has ended"));
         }

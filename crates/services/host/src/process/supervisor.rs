@@ -1,6 +1,7 @@
 //! The node's side: starts the child process, restarts it with back-off, and stops it.
 //!
-//! It is one thread that blocks while the child runs. The child is killed when the node ends, however that happens.
+//! The supervisor is a single thread that blocks while the child process runs. The child is killed whenever the node exits, even in a
+//! crash.
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -28,7 +29,7 @@ const EXIT_GRACE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 struct State {
-    /// The child has not been reaped while this is set, so the id is not another process's.
+    /// The child's process id. It is set only until the child is reaped, so it cannot refer to another process.
     child: Option<Pid>,
     is_stopping: bool,
 }
@@ -94,7 +95,7 @@ impl Supervisor {
 
 impl Drop for Supervisor {
     fn drop(&mut self) {
-        // A signal to one's own child that is not reaped cannot fail.
+        // Ignore the result of `kill`: signaling our own child process cannot fail before it is reaped.
         let signal = |state: &State, signal| state.child.map(|child| kill_process(child, signal));
         let mut state = self.shared.state();
         state.is_stopping = true;
@@ -144,7 +145,7 @@ impl Worker {
         let (socket, child_socket) = UnixStream::pair()?;
         let mut child = self.spawn(command, child_socket)?;
         on_change(Some(child.id()));
-        // A child that does not get the whole message exits, and is restarted like any other.
+        // Only log a failed handoff: a child process that does not receive the whole message exits and is restarted.
         if let Err(error) = handoff::send(socket, &self.message, &self.listeners) {
             tracing::debug!(%error, "cannot pass the options to the services' process");
         }
@@ -162,7 +163,7 @@ impl Worker {
         if state.is_stopping {
             return Err(io::ErrorKind::Interrupted.into());
         }
-        // In a process group of its own, Ctrl-C reaches only the node, which stops the child in order.
+        // Start the child in its own process group, so that Ctrl-C reaches only the node, which then stops the child gracefully.
         let child = command.stdin(OwnedFd::from(socket)).stdout(Stdio::null()).process_group(0).spawn()?;
         state.child = Some(Pid::from_child(&child));
         Ok(child)

@@ -23,7 +23,7 @@ fn bodies_and_headers_past_their_limits_are_refused() {
     let post = |headers: &[&str], body: &str| send(host.url(), "POST /echo/length", headers, body);
     let full = " ".repeat(3_000_000);
     post(&[], &full).assert(200, "3000000");
-    // Refused by its header alone.
+    // An oversized request is rejected for its `Content-Length`, before any body is sent.
     post(&["Content-Length: 3000001"], "").assert(413, "larger than 3000000 bytes");
     let chunked = format!("{:x}\r\n{full}\r\n1\r\n \r\n0\r\n\r\n", full.len());
     post(&["Transfer-Encoding: chunked"], &chunked).assert(413, "max.request.bytes");

@@ -1,4 +1,4 @@
-//! The host as a service's users meet it: over sockets, in front of a real broker.
+//! Integration tests of the service host, with HTTP requests over sockets and a real broker.
 #![allow(clippy::unwrap_used)]
 
 mod limits;

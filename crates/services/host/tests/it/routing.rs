@@ -47,7 +47,7 @@ fn a_usual_port_is_taken_only_on_request_and_gives_way_only_as_a_default() {
     let asked = options("127.0.0.1:1").set("headwater.services.usual.ports", "true");
     let refusal = Host::open(&[service], &asked).err().unwrap().0;
     assert!(refusal.contains(&format!("cannot listen on {address}")), "{refusal}");
-    // Another loopback address, on which no other test can take the port meanwhile.
+    // Listen on another loopback address, where no concurrent test can take the port.
     let _host = Host::open(&[service], &asked.set("headwater.services.listener", "127.0.0.2:0")).unwrap();
     assert_eq!(send(&format!("http://127.0.0.2:{}", address.port()), "GET /", &[], "").body, "/ /");
 }
@@ -85,7 +85,7 @@ async fn http2_has_the_same_routes_and_guards() {
         assert!(String::from_utf8_lossy(&body).contains(text), "{body:?}");
     }
     connection.abort();
-    // The runtime has to close the connection before the host waits for it.
+    // Wait until the client connection is closed, because the host's shutdown would otherwise wait for it.
     let _ = connection.await;
     tokio::task::spawn_blocking(move || drop((sender, host))).await.unwrap();
 }

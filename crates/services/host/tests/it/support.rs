@@ -57,7 +57,8 @@ async fn forward(
     Ok(context.peers().send(request).await?.map(Into::into))
 }
 
-/// Options with a free port. Tests that need no broker name one at a port that is never dialed.
+/// Host options that listen on a free loopback port. Tests that need no broker pass a substitute address, to which no connection is
+/// made.
 pub fn options(bootstrap_servers: &str) -> Options {
     Options::new(bootstrap_servers).set("headwater.services.listener", "127.0.0.1:0")
 }

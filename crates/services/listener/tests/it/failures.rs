@@ -6,7 +6,7 @@ use headwater_listener::{Backoff, Failure, Guarantee, Message};
 
 use crate::support::{Calls, Cluster, HOUR, TEXT, text, until};
 
-/// Fails as the value says, and notes each call as `value attempt delivery`.
+/// A test handler whose failure mode is selected by the record's value. It logs each call as `value attempt delivery`.
 fn handler(calls: &Calls) -> impl Fn(Message<String>) -> std::future::Ready<Result<(), Failure>> + use<> {
     let calls = calls.clone();
     move |message| {
@@ -95,7 +95,7 @@ async fn an_error_of_a_type_that_is_never_retried_skips_the_retry_topics() {
 #[tokio::test]
 async fn a_failed_record_of_any_size_becomes_a_dead_letter() {
     let cluster = Cluster::new(1);
-    // The first has the largest size that a topic allows by default. The second fits only because it is compressed.
+    // Produce a record at the topic's default size limit, and a larger one that fits only because it is compressed.
     cluster.produce([1_048_500, 3 << 20].map(|size| Record::new("t", vec![b'x'; size]))).await;
     let handler = async |_: Message<String>| Err::<(), _>(Failure::new("no").permanent());
     let running = cluster.listener().start(TEXT, handler).await.unwrap();

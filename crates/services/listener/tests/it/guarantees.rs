@@ -6,7 +6,8 @@ use headwater_listener::{Backoff, Failure, Guarantee, Message, Running};
 
 use crate::support::{Calls, Cluster, HOUR, TEXT, until};
 
-/// Copies each value to `out`. A value in `stuck` waits for a retry for ever.
+/// Starts an exactly-once listener that copies each value to the topic `out`. The value `stuck` fails, and is not retried before the test
+/// ends.
 async fn copier(cluster: &Cluster, calls: &Calls, stuck: &'static str) -> Running {
     let calls = calls.clone();
     let handler = move |message: Message<String>| {
@@ -21,7 +22,7 @@ async fn copier(cluster: &Cluster, calls: &Calls, stuck: &'static str) -> Runnin
     listener.retry(Backoff::fixed(HOUR, 1)).start(TEXT, handler).await.unwrap()
 }
 
-/// Everything in `out`, up to a last record that this writes.
+/// Reads `count` values from the topic `out`, and uses an end marker record to check that there are no duplicates.
 async fn copied(cluster: &Cluster, count: usize) -> Vec<String> {
     cluster.produce([Record::new("out", "end")]).await;
     let mut values: Vec<String> =
@@ -134,7 +135,7 @@ async fn exactly_once_continues_at_the_start_of_a_recreated_topic() {
     let cluster = Cluster::new(1);
     let running = copier(&cluster, &Calls::default(), "").await;
     let mut expected = Vec::new();
-    // The second topic is shorter than the position, and the third is longer.
+    // Recreate the topic twice: first with fewer records than the consumer's position, then with more.
     for values in [&["a1", "a2", "a3"][..], &["a4"], &["a5", "a6"]] {
         if !expected.is_empty() {
             cluster.recreate_topic().await;

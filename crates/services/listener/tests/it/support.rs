@@ -44,7 +44,7 @@ impl Cluster {
         producer.close().await.unwrap();
     }
 
-    /// Each value has its first letter as its key.
+    /// Produces the values to the topic `t`, each with its first letter as the key.
     pub async fn produce_values(&self, values: &[&str]) {
         self.produce(values.iter().map(|value| Record::new("t", *value).with_key(&value[..1]))).await;
     }
@@ -69,7 +69,7 @@ impl Cluster {
         let admin = SharedAdmin::builder(self.0.bootstrap_servers()).build().unwrap();
         loop {
             match admin.list_group_offsets("g").await {
-                // A transaction is committing offsets.
+                // Retry while a transaction is still committing the group's offsets.
                 Err(error) if error.is(ErrorCode::UnstableOffsetCommit) => {
                     tokio::time::sleep(Duration::from_millis(10)).await
                 }
@@ -88,7 +88,7 @@ pub async fn until(mut holds: impl AsyncFnMut() -> bool) {
     tokio::time::timeout(PATIENCE, waiting).await.unwrap();
 }
 
-/// What a handler has seen.
+/// A shared list in which a test handler records its calls.
 #[derive(Clone, Default)]
 pub struct Calls(Arc<Mutex<Vec<String>>>);
 

@@ -13,7 +13,7 @@ use super::manifest::{Acl, Manifest, Quota, Settings};
 use super::settings::set;
 use crate::error::{Error, Result};
 
-/// The controller refuses a request that needs more than 10,000 metadata records.
+/// The maximum number of entries per admin request. The controller rejects a request that needs more than 10,000 metadata records.
 const ENTRIES_PER_REQUEST: usize = 1_000;
 /// The `config_source` of a setting that is set on the group itself.
 const GROUP_SOURCE: i8 = 8;
@@ -21,7 +21,8 @@ const ENTITY_TYPES: [(QuotaEntityType, &str); 3] =
     [(QuotaEntityType::User, "user"), (QuotaEntityType::ClientId, "client-id"), (QuotaEntityType::Ip, "ip")];
 const HIDDEN_GROUPS: &str = "Groups may be missing: without DESCRIBE on the cluster, only those that the user may describe are listed.";
 
-/// Returns a sentence for each part that could not be read. The manifest keeps that part of the previous run.
+/// Saves ACLs, quotas and group settings in the manifest. For each kind that cannot be read, keeps the previous backup's data and returns
+/// a message.
 pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> {
     let outcomes = [
         ("ACLs", acls(admin).await.map(|acls| manifest.acls = acls)),
@@ -31,7 +32,7 @@ pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> 
             all_group_settings(admin).await.map(|settings| manifest.group_settings = settings),
         ),
     ];
-    // DescribeAcls needs DESCRIBE on the cluster. Without that permission, ListGroups omits groups and returns no error.
+    // If DescribeAcls was denied, the user lacks DESCRIBE on the cluster, so ListGroups may also have omitted groups without an error.
     let hides_groups =
         matches!(&outcomes[0].1, Err(Error::Client(it)) if it.is(ErrorCode::ClusterAuthorizationFailed));
     outcomes
@@ -68,7 +69,8 @@ async fn quotas(admin: &Admin) -> Result<Vec<Quota>> {
 async fn all_group_settings(admin: &Admin) -> Result<BTreeMap<String, Settings>> {
     let groups = match admin.list_config_resources(&[ResourceType::Group]).await {
         Ok(listed) => Vec::from_iter(listed.into_iter().map(|(_, name)| name)),
-        // Before Kafka 4.1, settings can be found only through their groups, and classic groups have none.
+        // Before Kafka 4.1, group config resources cannot be listed, so list the consumer groups instead. Classic groups have no
+        // settings.
         Err(error) if error.kind() == ErrorKind::UnsupportedVersion => {
             let listed = admin.list_groups(&[], &[]).await?.into_iter();
             listed.filter(|it| it.group_type.eq_ignore_ascii_case("consumer")).map(|it| it.group_id).collect()
@@ -93,7 +95,8 @@ async fn group_settings(admin: &Admin, groups: &[String]) -> Result<BTreeMap<Str
     Ok(found)
 }
 
-/// Restores the settings of these groups, or of all. A value that a group has in the cluster is kept. Returns the omissions.
+/// Restores the settings of the groups in `only`, or of all groups. Values already set in the cluster are kept. Returns messages about
+/// settings that were not restored.
 pub(crate) async fn restore_group_settings(
     admin: &Admin,
     manifest: &Manifest,

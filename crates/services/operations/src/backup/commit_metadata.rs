@@ -18,12 +18,13 @@ pub(crate) fn portable(offset: i64, metadata: &str, topic_id: Uuid) -> Committed
             ..committed
         },
         id if id == topic_id => offset.into(),
-        // The offset belongs to an earlier topic with the same name.
+        // Reset the committed offset to 0, because it belongs to an earlier topic with the same name.
         _ => 0.into(),
     }
 }
 
-/// Kafka Streams' metadata is a version, a time and a list of named numbers. The Streams library appends the ids of its topics.
+/// Removes the topic ids that Headwater's Streams library appends to Kafka Streams' offset metadata (a version, a time and a list of
+/// named numbers).
 fn without_streams_extension(metadata: &str) -> Option<String> {
     let bytes = STANDARD.decode(metadata).ok()?;
     let (count, mut rest) =

@@ -1,4 +1,5 @@
-//! Asks Headwater's brokers to hold back transaction commits, when the search for a cut finds no interval without one.
+//! Asks Headwater's brokers to pause transaction commits, when a backup finds no commit-free interval in which to read consistent
+//! offsets.
 
 use std::time::Duration;
 
@@ -7,15 +8,15 @@ use headwater_base::extensions::PAUSE_COMMITS_FILTER;
 use headwater_client::messages::list_transactions_request::ListTransactionsRequest;
 use headwater_client::{Admin, Runtime, Target};
 
-/// Brokers end a pause by themselves after this time.
+/// How long brokers are asked to delay transaction commits during a backup. They resume automatically after this time.
 const PAUSE_MS: u64 = 2_000;
-/// Producers run at least this long before each pause.
+/// The minimum time that producers run undisturbed before each pause of transaction commits.
 const INTERVAL_MS: u64 = 1_000;
 
 pub(super) struct CommitPause<'a> {
     runtime: &'a Runtime,
     admin: &'a Admin,
-    /// When the last pause ends or has ended, on the runtime's clock.
+    /// When the brokers stop, or last stopped, delaying transaction commits for this backup, in milliseconds on the runtime's clock.
     end_ms: u64,
 }
 

@@ -66,7 +66,7 @@ impl Run<'_> {
         self.run_jobs(tails, IsolationLevel::ReadUncommitted, observer).await
     }
 
-    /// Returns the first offset to read of a log with these offsets.
+    /// Prepares a partition's backup for a log with this offset range, and returns the first offset to copy.
     fn continue_partition(&mut self, name: &TopicPartition, log: Range<i64>) -> Result<i64> {
         let stored = self.stored(name);
         let replaced: u64 = stored.tail.iter().map(|file| file.records).sum();
@@ -76,7 +76,8 @@ impl Run<'_> {
         stored.start_offset = log.start;
         stored.end_offset = log.end;
         let next = stored.next_offset.unwrap_or(if is_repartition(name) { 0 } else { log.start });
-        // The offsets after the last record have no known leader epoch, so a truncation may have given them to new records.
+        // Resume directly after the last copied record. Later offsets have no known leader epoch, so a truncation may have reassigned
+        // them to new records.
         let first = stored.last_record.map_or(next, |(end, _)| end.min(next)).max(log.start);
         stored.next_offset = Some(first);
         self.note_gap(name, next..log.start);
@@ -92,7 +93,8 @@ impl Run<'_> {
         let directory = self.directory_of(name)?;
         let stored = self.stored(name);
         let writer = RecordWriter::new(directory, stored.generation);
-        // Records after an open transaction are copied again later, so those files need a new generation.
+        // Increment the file generation when copying past an open transaction: those records are copied again later, which must not
+        // overwrite these files.
         stored.generation += u32::from(uncommitted.is_some());
         Ok(Job { name: name.clone(), offsets, uncommitted, last_record: None, last_epoch: -1, writer })
     }
@@ -150,7 +152,7 @@ impl Run<'_> {
         }
     }
 
-    /// Continues a job whose offset is out of range at the log start offset.
+    /// Resumes a partition's backup at the log start offset after its next records were deleted, and records the gap.
     async fn skip_deleted(&mut self, job: &mut Job) -> Result<()> {
         let start =
             self.scan(&job.name).list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?;
@@ -205,7 +207,7 @@ impl Run<'_> {
         }
     }
 
-    /// Completes a job's file, and records its progress.
+    /// Finishes the current backup file of a partition, and records the file and the copy position in the manifest.
     fn end_file(&mut self, job: &mut Job) -> Result<()> {
         let file = job.writer.end_file(self.directory)?;
         let stored = self.stored(&job.name);

@@ -4,8 +4,9 @@
 //! state before and after the offsets are read, and none is preparing a commit, then no commit marker was written in between. Each
 //! committed transaction is then either before all end offsets, with its group offsets and its input, or after all of them.
 //!
-//! The interval must be short, so it contains only the groups and producers that were seen to change. The others are read before and
-//! after the whole search. If busy producers leave no such interval, Headwater's brokers pause their commits for it.
+//! The commit-free interval in which offsets are read must be short, so only groups and producers that were seen to change are read
+//! within it. The others are read before and after the whole search for such an interval. If busy producers leave none, Headwater's
+//! brokers briefly pause transaction commits.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -51,7 +52,7 @@ fn is_committing(transactions: &Transactions) -> bool {
     transactions.values().any(|it| it.state == TransactionState::PrepareCommit)
 }
 
-/// Adds the keys whose values have changed to `active`. Returns whether all of them were already in it.
+/// Adds the keys that differ between `before` and `after` to `active`. Returns true if `active` gained no key.
 fn note_changes<K: Ord + Clone, V: PartialEq>(
     before: &BTreeMap<K, V>,
     after: &BTreeMap<K, V>,
@@ -62,7 +63,8 @@ fn note_changes<K: Ord + Clone, V: PartialEq>(
     active.len() == known
 }
 
-/// If the cut is not proven to be consistent, `losses` says why.
+/// Reads the end offsets and group offsets of a backup's consistency point. If their consistency cannot be verified, adds the reason to
+/// `losses`.
 pub(super) async fn take(
     runtime: &Runtime,
     admin: &Admin,
@@ -121,12 +123,14 @@ impl Search<'_> {
                 self.runtime.sleep(RETRY_INTERVAL).await;
                 continue;
             };
-            // Any commit pause is still in effect, so that producers not seen yet cannot commit before these reads.
+            // Re-read all transactions to find producers that were not known to be active. If commits were paused, they still are, so
+            // such producers cannot commit before this read.
             let later_transactions = self.all_transactions().await;
             let knew_all_ids = note_changes(&transactions, &later_transactions, &mut active_ids);
             if !active_ids.is_empty() && self.doubt.is_none() {
                 let mut later_groups = self.all_groups().await;
-                // Share groups commit nothing in transactions, so their earlier offsets are consistent with the cut.
+                // Keep the earlier offsets of share groups. They commit nothing in transactions, so those offsets are still consistent
+                // with the backup.
                 later_groups.retain(|group, _| !group.is_share);
                 later_groups.extend(groups.clone().into_iter().filter(|(group, _)| group.is_share));
                 let knew_all_groups = note_changes(&groups, &later_groups, &mut active_groups);
@@ -224,7 +228,7 @@ impl Search<'_> {
                         *last_ms = it.last_timestamp.max(*last_ms);
                     }
                 }
-                // Copying this partition fails with the same authorization error, which is reported then.
+                // Ignore a topic authorization error here, because copying the partition reports the same error.
                 Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => {}
                 Err(error) => self.doubt = Some(format!("the producers of {partition} are unknown: {error}")),
             }
@@ -268,8 +272,8 @@ impl Search<'_> {
     }
 }
 
-/// The order in which the topics' end offsets are read. Without transactions, a source offset is written after its records, and a
-/// schema before them.
+/// The order in which a backup reads end offsets: connector source offsets, then data topics, then schemas. This is the reverse of their
+/// write order, so the backup is consistent even without transactions.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
     Positions,
@@ -278,7 +282,7 @@ enum Stage {
 }
 
 impl Stage {
-    /// The offsets topic of a Connect cluster can only be recognized by its name.
+    /// Classifies a topic by its name, which is the only way to recognize the offsets topic of a Connect cluster.
     fn of(topic: &str) -> Self {
         match topic {
             SCHEMAS_TOPIC => Self::Schemas,

@@ -190,9 +190,9 @@ pub(super) fn check_length(partition: &Path, file: &RecordFile) -> Result<()> {
     Ok(())
 }
 
-/// The bytes of a file, if they are those that the manifest describes.
+/// Reads a backup file, and fails unless its length and checksum match the manifest.
 ///
-/// After [`check_file`], it compares them with the verified bytes by CRC-32C, which takes far less CPU time than SHA-256.
+/// If [`check_file`] has already verified the file, its bytes are rechecked only by CRC-32C, which takes far less CPU time than SHA-256.
 pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8>> {
     check_length(partition, file)?;
     let path = file_path(partition, file);

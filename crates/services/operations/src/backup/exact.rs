@@ -35,7 +35,7 @@ pub(super) struct ExactRestore<'a> {
 }
 
 impl ExactRestore<'_> {
-    /// Marks and fills the topics.
+    /// Marks the topics as offset-preserving copies, and restores their records.
     pub(super) async fn run(&self, topics: &[&Topic], observer: &mut dyn Observer) -> Result<Replayed> {
         let marks = Vec::from_iter(topics.iter().map(|topic| (topic.name.clone(), topic.uuid())));
         exact::mark(self.runtime, self.admin, &marks).await?;
@@ -46,7 +46,7 @@ impl ExactRestore<'_> {
             records.set(records.get() + count);
             observer.borrow_mut().progress("records", records.get(), total);
         };
-        // On other threads, so that the other partitions' appends continue while a file is read and hashed.
+        // Read and hash backup files on a thread pool, so that appends to other partitions continue meanwhile.
         let readers = self.runtime.io_pool("restore", PARTITIONS_AT_ONCE, PARTITIONS_AT_ONCE);
         let readers = readers.map_err(|error| Error::Refused(format!("Cannot start a thread: {error}")))?;
         let open = async |directory: PathBuf, file: RecordFile| {
@@ -85,7 +85,7 @@ impl ExactRestore<'_> {
         Ok(replayed)
     }
 
-    /// Appends what the copy lacks, and returns its log start and end offsets.
+    /// Appends the backed-up records that the restored partition lacks, and returns its log start and end offsets.
     async fn fill(
         &self,
         log: PartitionLog<'_>,
@@ -98,7 +98,8 @@ impl ExactRestore<'_> {
         if present > 0 {
             check_present(log, directory, stored, present).await?;
         }
-        // A backup keeps the records that retention has deleted since they were copied.
+        // Start at the oldest backed-up record. It may precede the saved log start offset, because a backup keeps records that retention
+        // has since deleted.
         let start = stored.all_files().map(|file| file.first_offset).fold(stored.start_offset, i64::min);
         let mut end = stored.next_offset.unwrap_or(start).max(start);
         let mut buffer = CopyBuffer::starting_at(present);
@@ -129,7 +130,7 @@ impl ExactRestore<'_> {
     }
 }
 
-/// Compares all that an interrupted run has restored. A later run of the backup may have added a transaction before `end`.
+/// Verifies all records that an interrupted restore has written, because a later backup run may have added a transaction before `end`.
 async fn check_present(log: PartitionLog<'_>, directory: &Path, stored: &Partition, end: i64) -> Result<()> {
     let offsets = log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?..end;
     let mut expected = Digest::default();

@@ -21,7 +21,7 @@ pub(crate) struct Group {
 pub(crate) async fn list(admin: &Admin) -> Result<BTreeMap<Group, bool>> {
     let listed = admin.list_groups(&[], &[]).await?.into_iter().filter(|it| it.group_id != MARKER_GROUP);
     let groups = listed.map(|it| {
-        // Brokers before Kafka 2.6 report no state.
+        // Treat a group without a state as empty, because brokers before Kafka 2.6 report none.
         let has_members = !["Empty", "Dead", ""].contains(&it.group_state.as_str());
         (Group { is_share: it.group_type.eq_ignore_ascii_case("share"), id: it.group_id }, has_members)
     });
@@ -29,8 +29,8 @@ pub(crate) async fn list(admin: &Admin) -> Result<BTreeMap<Group, bool>> {
 }
 
 impl Group {
-    /// The committed offsets, or a share group's start offsets. Offsets in open transactions are left out.
-    /// `earlier_ends` are end offsets from before this call.
+    /// Fetches the group's committed offsets, excluding those in open transactions, or a share group's start offsets. A share partition
+    /// without lag is advanced to its entry in `earlier_ends`, the log end offsets read before this call.
     pub(crate) async fn offsets(
         &self,
         admin: &Admin,
@@ -40,7 +40,8 @@ impl Group {
         if self.is_share {
             for (partition, listed) in admin.list_share_group_offsets(&self.id, None).await? {
                 let Some(listed) = listed? else { continue };
-                // The reported start offset can be before the records that were acknowledged last.
+                // Use the end offset for a share group without lag, because its reported start offset can precede the most recently
+                // acknowledged records.
                 let finished = earlier_ends.get(&partition).filter(|_| listed.lag == Some(0));
                 offsets.insert(
                     partition,

@@ -12,10 +12,10 @@ use super::directory::hex;
 
 /// The maximum size of one write.
 pub(super) const WRITE_BYTES: usize = 256 * 1024;
-/// A write blocks while this many wait to be hashed. Together they are as large as a Fetch response.
+/// The number of written buffers that may wait to be hashed before a write blocks. Together they hold about one Fetch response.
 const QUEUED_WRITES: usize = 4;
 
-/// If it is dropped, its thread ends after the queued writes.
+/// A file whose writes are hashed on a background thread. If it is dropped, the thread ends after hashing the queued writes.
 pub(super) struct HashedFile {
     file: File,
     written: SyncSender<Vec<u8>>,

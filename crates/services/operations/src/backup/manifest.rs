@@ -1,4 +1,4 @@
-//! What a backup holds. This is backup format 2. Format 1 lacks the fields that have defaults.
+//! The manifest, which lists a backup's contents. These types define backup format 2; format 1 lacks the fields that have default values.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -19,9 +19,10 @@ pub(crate) type Settings = BTreeMap<String, String>;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Manifest {
     pub cluster_id: String,
-    /// When the run began, in milliseconds since 1970.
+    /// When the backup run began, in milliseconds since 1970.
     pub time_ms: i64,
-    /// Oldest first. A name occurs twice if its topic was deleted and created again, or has several versions.
+    /// The backed-up topics, oldest first. A name can occur more than once if the topic was deleted and recreated, or the backup has
+    /// several versions of it.
     pub topics: Vec<Topic>,
     pub acls: Vec<Acl>,
     #[serde(default)]
@@ -29,20 +30,20 @@ pub(crate) struct Manifest {
     /// Group settings, by group id.
     #[serde(default)]
     pub group_settings: BTreeMap<String, Settings>,
-    /// What the last run could not copy or prove.
+    /// The data that the last backup run could not copy or verify.
     #[serde(default)]
     pub failures: Losses,
-    /// Losses that are found only once. They are stored until a run ends and reports them.
+    /// Data loss messages that a later backup run could not detect again. The manifest keeps them until a run completes and reports them.
     #[serde(default)]
     pub unreported: Losses,
 }
 
 impl Manifest {
-    /// Completes a manifest of format 1.
+    /// Upgrades a manifest of backup format 1 by filling in the missing fields.
     pub(crate) fn upgrade(&mut self) {
         for stored in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             stored.end_offset = stored.next_offset.unwrap_or(0);
-            // The backup runs that wrote this manifest did not look for expired tombstones.
+            // Schedule a check for missed tombstones, because backups of format 1 did not detect expired ones.
             let offset = stored.files.get(1).map_or(stored.end_offset, |_| stored.files[0].first_offset + 1);
             stored.verified =
                 stored.next_offset.map(|_| Verified { offset, time_ms: 0, tombstone_lifetime_ms: None });
@@ -61,7 +62,8 @@ pub(crate) struct Quota {
 pub(crate) struct Topic {
     pub name: String,
     pub id: String,
-    /// The version of the topic's copy. It grows when copied records are replaced, as after a truncation.
+    /// The version of this topic's data in the backup. It increases when backed-up records are replaced, for example after a log
+    /// truncation.
     #[serde(default)]
     pub version: u32,
     pub replication_factor: usize,
@@ -80,14 +82,15 @@ pub(crate) struct Topic {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Partition {
-    /// Where the next run continues; `None` before the first.
+    /// The offset from which the next backup run copies this partition; `None` before the first run.
     pub next_offset: Option<i64>,
-    /// The committed records before `next_offset`.
+    /// The backup files that hold this partition's committed records below `next_offset`.
     pub files: Vec<RecordFile>,
-    /// The committed records from `next_offset`, where an open transaction begins, to `end_offset`. The next run replaces them.
+    /// Provisional backup files with the committed records from `next_offset`, where a transaction is still open, to `end_offset`. The
+    /// next backup run replaces these files.
     #[serde(default)]
     pub tail: Vec<RecordFile>,
-    /// The log start offset during the last run.
+    /// The partition's log start offset at the last backup run.
     #[serde(default)]
     pub start_offset: i64,
     /// The high watermark at the last backup's consistency point.
@@ -95,14 +98,15 @@ pub(crate) struct Partition {
     pub end_offset: i64,
     /// The end offset and the leader epoch of the last record.
     pub last_record: Option<(i64, i32)>,
-    /// The generation of new record files. It grows before an offset is copied again, so that no file is overwritten.
+    /// A counter that distinguishes the partition's new backup files from older ones. It is incremented before any offset is copied
+    /// again, so that no file is overwritten.
     #[serde(default)]
     pub generation: u32,
     pub verified: Option<Verified>,
-    /// The partition must be copied again.
+    /// Whether the backup may have missed tombstones, so that the partition must be copied again.
     #[serde(default)]
     pub may_lack_tombstones: bool,
-    /// In a repartition topic, the end of the last offsets that were purged before they were copied.
+    /// For a repartition topic, the end offset of the last range of records that was purged before the backup could copy it.
     #[serde(default)]
     pub purged_before: i64,
     /// The offset ranges (end exclusive) that were deleted or lost before they were copied.
@@ -120,11 +124,11 @@ impl Partition {
     }
 }
 
-/// How far a partition is checked for the effects of compaction.
+/// The offset and time up to which a partition's backup has been checked for the effects of compaction.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Verified {
     pub offset: i64,
-    /// No record from `offset` on could be compacted before this time.
+    /// The earliest time at which the cluster can have compacted away a record at or after `offset`.
     pub time_ms: i64,
     /// The topic's tombstone retention at the time of the verification.
     pub tombstone_lifetime_ms: Option<i64>,
@@ -132,14 +136,14 @@ pub(crate) struct Verified {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct RecordFile {
-    /// The base offset of its first batch, which is also its name.
+    /// The base offset of the backup file's first batch. The file is named after this offset.
     pub first_offset: i64,
     #[serde(default)]
     pub generation: u32,
-    /// The file's records from this offset on are not part of the partition.
+    /// If set, the backup file's records at or after this offset are ignored: they are not part of the backed-up partition.
     pub end_offset: Option<i64>,
-    /// Whether compressed batches keep their original codec, so that only uncompressed ones were merged into zstd batches. In older
-    /// files, all batches were.
+    /// Whether this backup file keeps compressed batches in their original codec and merges only uncompressed ones into zstd batches.
+    /// False for older files, which merged all batches.
     #[serde(default)]
     pub keeps_codecs: bool,
     pub first_timestamp: i64,

@@ -40,11 +40,11 @@ pub use verify::{Verification, verify};
 pub const OMITTED: &str =
     "SCRAM credentials, delegation tokens, broker settings, and open or aborted transactions";
 pub(crate) const SCHEMAS_TOPIC: &str = "_schemas";
-/// The state of Connect and SQL, under their default names.
+/// The default names of the topics that store the state of Connect and the SQL service.
 const SERVICE_TOPICS: [&str; 3] =
     ["_headwater-connect-configs", "_headwater-connect-offsets", "_headwater-sql-default_-catalog"];
 /// The group whose committed offsets mark the partitions that a restore is filling.
 const MARKER_GROUP: &str = "headwater-restore";
 
-/// Sentences about what a backup lacks.
+/// User-facing messages that describe the data missing from a backup.
 type Losses = std::collections::BTreeSet<String>;

@@ -19,7 +19,8 @@ const OMITTED_BY_FORMAT_1: &str = "The backup has format 1, so it may have parts
 pub struct RestoreOptions {
     /// Names, or `NAME@ID` for one of several topics with that name. Empty for all.
     pub topics: Vec<String>,
-    /// Each partition ends before its first record with a later timestamp.
+    /// The timestamp for a point-in-time restore: each partition is restored up to, but excluding, its first record with a later
+    /// timestamp.
     pub until_ms: Option<i64>,
     /// Whether to perform the restore. If false, the files are verified and the cluster is not changed.
     pub execute: bool,
@@ -33,7 +34,7 @@ pub struct RestorePlan {
     pub acls: u64,
     /// Notes on how the restored data will differ from the original.
     pub notes: Vec<String>,
-    /// What the cluster did not accept, and what remains to be done.
+    /// Messages about parts of the backup that the cluster rejected, and about steps that the user must still perform.
     pub omissions: Vec<String>,
     /// The records in the restored topics; `None` unless the plan was carried out.
     pub restored_records: Option<u64>,
@@ -52,11 +53,12 @@ pub struct TopicRestore {
 pub(super) struct Selection {
     /// The topics to restore, sorted by name.
     pub topics: Vec<Topic>,
-    /// Only the ACLs and group settings that belong to these topics are restored, and no quotas.
+    /// Whether only some of the backup's topics are restored. If so, only their ACLs and group settings are restored, and no quotas.
     pub is_partial: bool,
     /// Why the records cannot keep their offsets.
     pub renumbering_cause: Option<String>,
-    /// The topics that an interrupted run has completed. Applications may use them, so they and their groups are not changed.
+    /// The topics that an earlier, interrupted restore has completed. Applications may already use them, so these topics and their groups
+    /// are left unchanged.
     pub promoted: BTreeSet<String>,
     notes: Vec<String>,
 }
@@ -158,7 +160,7 @@ impl Selection {
                 .iter()
                 .map(|name| format!("An earlier run has completed {name}, so it is not changed.")),
         );
-        // Format 1 does not store when a topic was last copied.
+        // Recognize a backup of format 1 by its missing `last_seen_ms`, and note what that format omits.
         if manifest.topics.iter().all(|it| it.last_seen_ms == 0) {
             notes.push(OMITTED_BY_FORMAT_1.to_owned());
         }
@@ -271,7 +273,8 @@ fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'
 
 fn was_replaced(old: &Topic, new: &Topic, until_ms: i64) -> bool {
     let first_ms = |topic: &Topic| topic.files().map(|file| file.first_timestamp).min();
-    // The records of a restored topic are older than the topic, so they do not tell when it was created.
+    // Use the new topic's first timestamp as its creation time only if it postdates the old topic, because a restored topic has records
+    // older than itself.
     let created_ms = first_ms(new).filter(|ms| *ms >= old.last_seen_ms && Some(*ms) > first_ms(old));
     old.missing_since_ms.into_iter().chain(created_ms).any(|ms| ms <= until_ms)
 }

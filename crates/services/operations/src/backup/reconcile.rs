@@ -14,7 +14,8 @@ use super::save::Run;
 use crate::error::Result;
 
 impl Run<'_> {
-    /// Removes from the current topics what must be copied again.
+    /// Removes invalid data from the backup of the current topics, such as truncated records and missing files, so that it is copied
+    /// again.
     pub(super) async fn reconcile(&mut self) -> Result<()> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             self.stored(&name).start_offset = start;
@@ -60,7 +61,7 @@ impl Run<'_> {
         let mut positions = Vec::new();
         for (name, topic_id) in self.partitions.clone() {
             let stored = self.stored(&name);
-            // The last record may be in the tail.
+            // Prefer the last copied record's position to `next_offset`, because records may have been copied past an open transaction.
             let last = stored.last_record.or(stored.next_offset.map(|offset| (offset, -1)));
             positions.extend(
                 last.map(|(offset, leader_epoch)| (name, LogPosition { topic_id, offset, leader_epoch })),
@@ -88,7 +89,8 @@ impl Run<'_> {
         Ok(consumer.close().await?)
     }
 
-    /// Continues with a new version of a topic, once in a run. The versions share their files. Returns the earlier one's selector.
+    /// Preserves a topic's backup as an earlier version and starts a new one, at most once per run. The versions share files. Returns the
+    /// earlier version's `--topic` selector.
     fn keep_version(&mut self, name: &str) -> String {
         let topics = &mut self.manifest.topics;
         let replace = || {
@@ -103,7 +105,7 @@ impl Run<'_> {
         self.replaced.entry(name.to_owned()).or_insert_with(replace).clone()
     }
 
-    /// Removes the tail, and the records from `offset` on.
+    /// Removes a partition's backed-up records from `offset` on, and those copied provisionally past an open transaction.
     fn truncate(&mut self, name: &TopicPartition, offset: i64) -> Result<()> {
         self.keep_deleted_tail(
             name,
@@ -114,14 +116,15 @@ impl Run<'_> {
         stored.gaps.retain(|(from, _)| *from < offset);
         stored.next_offset = stored.next_offset.map(|next| next.min(offset));
         stored.last_record = None;
-        // The age of the tombstones that are read again is unknown.
+        // Repeat the compaction check from this offset, because the age of the tombstones that are read again is unknown.
         stored.verified = stored
             .verified
             .map(|it| if offset < it.offset { Verified { offset, time_ms: 0, ..it } } else { it });
         Ok(())
     }
 
-    /// Clears the provisional `tail` files. Their records before `offset`, which the cluster has deleted, are kept permanently.
+    /// Discards a partition's provisional backup files (`tail`). Their records before `offset` become part of the permanent backup,
+    /// because the cluster has already deleted them.
     pub(super) fn keep_deleted_tail(&mut self, name: &TopicPartition, offset: i64) -> Result<()> {
         let stored = self.stored(name);
         let tail = std::mem::take(&mut stored.tail);
@@ -148,7 +151,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Checks that compaction has removed nothing that the cut of `time_ms` needs. Returns a sentence for each partition where it may have.
+    /// Checks that compaction has removed no record needed for the backup's consistency point at `time_ms`. Returns a message for each
+    /// partition where it may have.
     pub(super) async fn check_compaction(&mut self, time_ms: i64) -> Vec<String> {
         let mut doubts = Vec::new();
         for (name, end_now) in self.list_offsets(OffsetSpec::Latest).await {
@@ -166,7 +170,7 @@ impl Run<'_> {
             let lifetime_ms = previous.tombstone_lifetime_ms.into_iter().chain(tombstone_lifetime_ms).min();
             let may_have_expired =
                 has_earlier_records && lifetime_ms.is_some_and(|ms| now_ms - previous.time_ms >= ms);
-            // Only a record after the cut can replace one that the cut needs.
+            // Compaction can have replaced a needed record only if the log has grown since the backup's consistency point.
             let may_be_replaced = lifetime_ms.is_some() && end_now > stored.end_offset;
             let copied = previous.offset.max(stored.start_offset)..stored.end_offset;
             if may_have_expired || may_be_replaced {
@@ -187,7 +191,8 @@ impl Run<'_> {
         doubts
     }
 
-    /// Kafka Streams purges the records of a repartition topic that it has processed. The cut needs only those after its group's offset.
+    /// Reports repartition topics whose needed records Kafka Streams purged before they were copied. Only records from the group's saved
+    /// offset on are needed.
     pub(super) fn check_purges(&self) -> Vec<String> {
         let is_needed = |name: &&TopicPartition| {
             let stored = &self.topic(name).partitions[name.partition.0 as usize];
@@ -201,7 +206,7 @@ impl Run<'_> {
             .collect()
     }
 
-    /// Partitions that fail are reported and left out of the round.
+    /// Lists an offset for each partition being backed up. Failed partitions are reported and excluded from this backup round.
     pub(super) async fn list_offsets(&mut self, spec: OffsetSpec) -> BTreeMap<TopicPartition, i64> {
         let requests = self.partitions.keys().map(|name| (name.clone(), spec)).collect();
         let mut offsets = BTreeMap::new();

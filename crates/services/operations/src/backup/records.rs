@@ -1,7 +1,7 @@
 //! Writes the batches of one partition to files, and reads them.
 //!
-//! Batches that are compressed or have a log append time are stored as they are, without their producer. The others are *packed*:
-//! merged into large zstd batches without a leader epoch.
+//! A backup stores compressed and `LogAppendTime` batches unchanged, apart from removing their producer information. All other batches
+//! are *packed*: merged into large zstd batches without a leader epoch.
 
 use std::io::{BufWriter, Write as _};
 use std::ops::Range;
@@ -20,12 +20,12 @@ use super::manifest::RecordFile;
 use crate::error::{Error, Result};
 use crate::partition_log::invalid_batch;
 
-/// A packed batch ends at this size before compression.
+/// The uncompressed size limit of the zstd batches into which a backup merges records.
 const PACKED_BYTES: usize = 512 * 1024;
 const PACKING: Compression = Compression { codec: Codec::Zstd, level: Some(1) };
-/// Packed records are restored in batches of a producer's default size.
+/// The batch size for restoring records that the backup merged into large batches. It is a producer's default batch size.
 const UNPACKED_BYTES: usize = 16 * 1024;
-/// A file ends at this size. A restore reads one whole, and an interrupted backup repeats at most one a partition.
+/// The size limit of a backup file. A restore reads each file whole, and an interrupted backup repeats at most one file per partition.
 const FILE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Builds batches of records that keep their offsets.
@@ -37,10 +37,10 @@ struct Batcher {
 }
 
 impl Batcher {
-    /// Returns the previous batch if the record begins a new one, and otherwise no bytes.
+    /// Adds a record. If it starts a new batch, returns the bytes of the completed batch, and otherwise none.
     fn push(&mut self, record: &Record<'_>) -> Vec<u8> {
         let offset = record.offset.0;
-        // Compaction can leave gaps that are too wide for an offset delta.
+        // Start a new batch if the current one is full, or if a compaction gap would overflow the 32-bit offset delta.
         let fits = self.open.as_ref().is_some_and(|(offsets, batch)| {
             batch.size() < self.max_bytes
                 && (offsets.end..offsets.start + i64::from(i32::MAX)).contains(&offset)
@@ -162,7 +162,7 @@ impl RecordWriter {
 }
 
 impl OpenFile {
-    /// Replaces the file that an interrupted run may have left.
+    /// Creates a record file, replacing any that an interrupted backup has left.
     fn create(directory: &Path, entry: RecordFile) -> Result<Self> {
         create_directories(directory)?;
         let path = file_path(directory, &entry);
@@ -182,7 +182,7 @@ pub(super) struct RecordReader {
     bytes: Vec<u8>,
     position: usize,
     end_offset: i64,
-    /// The codec with which packed records are restored.
+    /// The compression codec for restoring records that the backup had merged into larger batches.
     unpacked_codec: Codec,
     decoder: Decoder,
 }
@@ -191,7 +191,7 @@ pub(super) struct RecordReader {
 pub(super) struct CopiedBatch {
     pub records: u64,
     pub end_offset: i64,
-    /// The record at `end_offset` is after the chosen time.
+    /// Whether the partition's restore ends with this batch, because the record at `end_offset` is after the requested point in time.
     pub is_last: bool,
 }
 

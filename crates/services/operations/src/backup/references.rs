@@ -1,4 +1,5 @@
-//! Translates the offsets that Headwater stores in records: the origin of a share group's dead letter, and the ledger of redrives.
+//! Translates offsets stored inside records when a restore renumbers a topic: the source offset in a share group's dead-letter headers,
+//! and the offsets in the ledger of redriven records.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -20,10 +21,10 @@ const ORIGIN_OFFSET: &[u8] = b"__dlq.errors.offset";
 const ORIGIN_TOPIC: &[u8] = b"__dlq.errors.topic";
 const ORIGIN_PARTITION: &[u8] = b"__dlq.errors.partition";
 
-/// Ranges of consecutive old offsets, each with its first new offset.
+/// Maps offsets in a backup to offsets in the restored partition: each range of consecutive original offsets, with its first new offset.
 type OffsetMap = Vec<(Range<i64>, i64)>;
 
-/// Where the record of a dead letter is after the restore.
+/// The topic id and offset that a dead letter's original record has after the restore.
 pub(super) struct Origin {
     topic_id: String,
     /// The new offset of the dead letter's original record; -1 if that record is not restored.
@@ -50,7 +51,7 @@ pub(super) struct References<'a> {
     new_ids: BTreeMap<&'a str, Uuid>,
     until_ms: i64,
     keeps_offsets: bool,
-    /// Read from the backup at the first reference to a partition.
+    /// Each partition's mapping from old to new offsets, loaded from the backup at first use.
     maps: BTreeMap<TopicPartition, OffsetMap>,
 }
 
@@ -66,7 +67,7 @@ impl<'a> References<'a> {
         Self { directory, topics, targets, new_ids, until_ms, keeps_offsets, maps: BTreeMap::new() }
     }
 
-    /// `None` unless the record is a dead letter from a restored partition.
+    /// The restored position of a dead letter's original record; `None` unless the record is a dead letter from a restored partition.
     pub(super) fn origin(&mut self, record: &Record<'_>) -> Result<Option<Origin>> {
         let text = |name| str::from_utf8(record.headers().filter(|it| it.key == name).last()?.value?).ok();
         let origin = || {
@@ -84,7 +85,7 @@ impl<'a> References<'a> {
         Ok(Some(Origin { topic_id: self.new_ids[topic.id.as_str()].to_string(), offset }))
     }
 
-    /// Whether [`Self::ledger_records`] replaces this entry of the ledger.
+    /// Whether this entry of the redrive ledger refers to a restored topic, so that [`Self::ledger_records`] replaces it.
     pub(super) fn replaces(&self, entry: &Record<'_>) -> bool {
         entry.key.and_then(LedgerCopy::topic_id).is_some_and(|id| self.new_ids.contains_key(id))
     }
@@ -93,7 +94,8 @@ impl<'a> References<'a> {
         self.topics.get(self.topics.binary_search_by(|topic| topic.name.as_str().cmp(name)).ok()?)
     }
 
-    /// The records that mark the redriven letters of the restored topics under their new ids and offsets.
+    /// Builds the redrive ledger's records for a restore, so that dead letters that were already redriven stay marked as such under their
+    /// new topic ids and offsets.
     pub(super) fn ledger_records(&mut self, manifest: &Manifest) -> Result<Vec<headwater_client::Record>> {
         let Some(ledger) = manifest.topics.iter().chain(self.topics).rfind(|it| it.name == LEDGER_TOPIC)
         else {

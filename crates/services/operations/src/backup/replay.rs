@@ -1,7 +1,7 @@
 //! Sends the records of a backup to their partitions, and translates group offsets, where an exact copy is not possible.
 //!
-//! A restored partition has no gaps, so the nth record of the backup has the offset `base + n`. That tells a repeated run where to
-//! continue, and gives the new offset of a group: `base` plus the number of records before its old one.
+//! A restored partition has no offset gaps, so the backup's nth record is at `base + n`, where `base` is the first restored offset. An
+//! interrupted restore uses this to resume. A group's new offset is `base` plus the number of backed-up records before its old offset.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::ControlFlow;
@@ -25,11 +25,11 @@ use crate::Observer;
 use crate::error::{Error, Result};
 use crate::inventory::partition;
 
-/// Batches of the backup that are sent and not yet acknowledged, of all partitions together.
+/// The maximum number of unacknowledged batches during a restore, across all partitions.
 const BATCHES_IN_FLIGHT: usize = 32;
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A partition of the cluster that is restored.
+/// The offsets of a partition into which a backup is restored.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Target {
     /// The offset of the first restored record.
@@ -44,7 +44,8 @@ pub(super) struct Replayed {
     pub commits: BTreeMap<Group, GroupOffsets>,
     /// The topics in which a record has another offset than in the original.
     pub renumbered: BTreeSet<String>,
-    /// The exact copies to promote.
+    /// The topics that were restored with their original offsets and must still be promoted to ordinary topics, each with its origin
+    /// topics.
     pub copies: Vec<(String, TopicOrigins)>,
 }
 
@@ -65,7 +66,7 @@ struct Cursor {
     /// The new offset of the next record.
     next: i64,
     is_renumbered: bool,
-    /// Groups whose offsets are not translated yet, by descending old offset.
+    /// The groups whose committed offsets still have to be translated to restored offsets, sorted by original offset, descending.
     groups: Vec<(Group, CommittedOffset)>,
     translated: Vec<(Group, CommittedOffset)>,
 }
@@ -132,7 +133,8 @@ impl<'a> Replayer<'a> {
                     &mut progress,
                 )
                 .await?;
-                // An interrupted run may have appended the translated entries to the ledger.
+                // Fail if the target has more records than the backup. The redrive ledger is exempt, because an interrupted restore may
+                // have appended translated entries to it.
                 if cursor.next < target.end && topic.name != LEDGER_TOPIC {
                     return Err(foreign_records(&cursor.name));
                 }
@@ -179,7 +181,7 @@ impl<'a> Replayer<'a> {
         Ok(())
     }
 
-    /// Sends those of the records that the partition lacks. Breaks at the chosen time.
+    /// Produces the records that the target partition still lacks. Returns `Break` at the restore's point in time.
     async fn send(&mut self, records: &[Record<'_>], cursor: &mut Cursor) -> Result<ControlFlow<()>> {
         let count = records.iter().take_while(|record| record.timestamp <= self.until_ms).count();
         let mut missing = Vec::new();
@@ -225,7 +227,8 @@ impl<'a> Replayer<'a> {
             && let Some((name, offset, delivery)) = self.in_flight.pop_front()
         {
             let written = delivery.await.map_err(|error| Error::about(&name, &error))?;
-            // A broker tells no offset for a batch that it recognizes as an old duplicate.
+            // Only a higher offset than expected indicates another producer, because a broker returns no offset for a batch that it
+            // recognizes as an old duplicate.
             if written.offset > offset {
                 return Err(foreign_records(&name));
             }
@@ -235,7 +238,8 @@ impl<'a> Replayer<'a> {
 }
 
 impl Cursor {
-    /// Translates the committed offsets up to `old_offset`, the next record's original offset, to that record's new offset.
+    /// Translates consumer group offsets during a restore: each untranslated offset up to `old_offset`, the next record's original
+    /// offset, maps to that record's new offset.
     fn pass(&mut self, old_offset: i64) {
         while let Some((group, commit)) = self.groups.pop_if(|(_, commit)| commit.offset <= old_offset) {
             self.translated.push((group, CommittedOffset { offset: self.next, ..commit }));

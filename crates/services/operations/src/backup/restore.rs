@@ -1,9 +1,10 @@
 //! Restores topics, groups, quotas and ACLs from a backup. Topics are exact copies (`exact.rs`) if all can be, and are renumbered
 //! otherwise (`replay.rs`).
 //!
-//! While a topic is filled it has settings under which the broker changes and refuses no record; it gets its own at the end. A consumer
-//! group of the restore marks its partitions with the offset at which they began. So a repeated run knows which topics are its own,
-//! and how many records each has. The group is deleted last. Exact copies refuse producers until their groups and settings are restored.
+//! During the restore, each topic has temporary settings under which the broker neither changes nor rejects records; its saved settings
+//! are applied at the end. A temporary consumer group stores each partition's starting offset, so that a repeated run knows which topics
+//! it was restoring and how many records it wrote. That group is deleted last. Topics restored with their original offsets reject
+//! producers until their groups and settings are restored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -48,7 +49,7 @@ pub async fn restore(
     Restore::open(runtime, client, root, options)?.run(observer, show).await
 }
 
-/// As [`restore`], but it leaves out the records of missing and damaged files, and names them in the plan.
+/// Restores a backup like [`restore`], but skips missing and damaged files, and lists them in the plan.
 pub async fn restore_undamaged(
     runtime: &Runtime,
     client: &Properties,
@@ -105,7 +106,7 @@ impl<'a> Restore<'a> {
         let mut selection = Selection::new(&self.manifest, self.options)?;
         let brokers = self.admin.describe_cluster(false).await?.brokers.len();
         let existing = self.check_targets(&mut selection).await?;
-        // A damaged backup must be found before a topic is half restored.
+        // Verify all backup files first, so that damage cannot leave a topic half restored.
         let damaged = damaged_files(&self.directory, &selection.topics, observer)?;
         if !damaged.is_empty() && !self.skips_damaged {
             let causes = Vec::from_iter(damaged.values().map(Error::to_string)).join("\n");
@@ -138,18 +139,18 @@ impl<'a> Restore<'a> {
         let replayed = self.fill(selection, targets, omissions, observer).await?;
         let groups =
             selection.is_partial.then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
-        // Commit offsets before restoring topic settings. The commit fails if a group has members, and the retried restore compares
-        // records, which must not have been compacted.
+        // Commit group offsets before restoring topic settings, which may enable compaction. The commit fails if a group has members, and
+        // the retried restore then compares records, which must not have been compacted.
         omissions.extend(self.commit_offsets(replayed.commits).await?);
         omissions.extend(settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?);
-        // After the topics' settings, because a group's dead-letter topic must accept dead letters.
+        // Restore group settings after topic settings, because a group's dead-letter topic must already accept dead letters.
         omissions.extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
         exact::promote(self.runtime, admin, &replayed.copies).await?;
         if !selection.is_partial {
             omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
         }
-        // The marker group's offsets are removed last, so that a failed restore can be resumed. The restored ACLs may deny this user
-        // that removal.
+        // Restore the ACLs, and only then delete the group offsets that mark the restore as unfinished, so that a failed restore can be
+        // resumed. The restored ACLs may deny this user that deletion.
         omissions.extend(cluster_state::restore_acls(admin, selection.acls(manifest)).await?);
         if let Err(error) = self.remove_marks(targets).await {
             omissions.push(format!("Delete the group {MARKER_GROUP}, or backups will skip the restored topics. It was not deleted: {error}"));
@@ -163,7 +164,8 @@ impl<'a> Restore<'a> {
         Ok(())
     }
 
-    /// Why the topics cannot be exact copies. Also finds those that an earlier run has promoted.
+    /// The reason why the restore cannot preserve offsets, if any. Also records in `selection` the topics that an earlier restore run has
+    /// completed.
     async fn renumbering_cause(
         &self,
         selection: &mut Selection,
@@ -193,7 +195,7 @@ impl<'a> Restore<'a> {
             .iter()
             .flat_map(|name| partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len())));
         let targets = self.targets(topics, &Vec::from_iter(partitions)).await?;
-        // Only a partition with the mark of this restore has records after its base.
+        // Detect the partitions that an earlier run of this restore has filled: only those have records after their base offset.
         let is_filled =
             |name: TopicPartition| targets.get(&name).is_some_and(|it| it.base == 0 && it.end > 0);
         for topic in topics.iter().filter(|it| copies.contains(&it.name)) {
@@ -210,7 +212,7 @@ impl<'a> Restore<'a> {
         }))
     }
 
-    /// Restores the records, and returns the groups' offsets.
+    /// Writes the backed-up records to the target topics, and returns the consumer group offsets to restore.
     async fn fill(
         &self,
         selection: &Selection,
@@ -223,7 +225,7 @@ impl<'a> Restore<'a> {
         let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
         let new_ids = self.new_ids(topics).await?;
         let is_exact = selection.renumbering_cause.is_none();
-        // The ledger's keys have topic ids, so its records are replaced.
+        // Never restore the redrive ledger as an exact copy, because its keys contain topic ids that must be replaced.
         let (copies, renumbered): (Vec<_>, _) =
             selection.unfinished().partition(|it| is_exact && it.name != LEDGER_TOPIC);
         let mut replayed = ExactRestore { runtime, admin, directory, new_ids: &new_ids, until_ms }
@@ -246,7 +248,7 @@ impl<'a> Restore<'a> {
         let deadline = self.runtime.now() + METADATA_TIMEOUT;
         let described = loop {
             match all(self.admin.describe_topics(&names).await?) {
-                // The broker may not know a new topic yet.
+                // Retry until the deadline, because the broker may not know a new topic yet.
                 Err(_) if self.runtime.now() < deadline => self.runtime.sleep(RETRY_INTERVAL).await,
                 described => break BTreeMap::from_iter(described?),
             }
@@ -257,7 +259,7 @@ impl<'a> Restore<'a> {
     async fn ledger_records(&self, references: &mut References<'_>) -> Result<Vec<headwater_client::Record>> {
         let records = references.ledger_records(&self.manifest)?;
         if !records.is_empty() {
-            // A producer would create a missing ledger without compaction.
+            // Check that the redrive ledger topic exists, because a producer would auto-create it without compaction.
             all(self.admin.describe_topics(&[LEDGER_TOPIC.to_owned()]).await?)?;
         }
         Ok(records)
@@ -280,7 +282,8 @@ impl<'a> Restore<'a> {
         Ok(omissions)
     }
 
-    /// Leaves out the original topics that still exist, and refuses other topics with records. Returns the topics that exist.
+    /// Removes from the restore the backed-up topics that still exist in the cluster, and fails if any other target topic has records.
+    /// Returns the target topics that exist.
     async fn check_targets(&self, selection: &mut Selection) -> Result<BTreeMap<String, TopicDescription>> {
         let mut names = Vec::from_iter(self.admin.list_topics(true).await?.into_iter().map(|it| it.name));
         names.retain(|name| selection.topics.binary_search_by(|topic| topic.name.cmp(name)).is_ok());
@@ -303,12 +306,14 @@ impl<'a> Restore<'a> {
         }
     }
 
-    /// The metadata of a partition's mark: the cluster, the topic and the point in time. A later run of the backup changes none of them.
+    /// The offset metadata that marks a partition as belonging to this restore: the cluster id, topic and point in time. A later backup
+    /// run changes none of them.
     fn mark(&self, topic: &str) -> String {
         format!("{} {topic} {}", self.manifest.cluster_id, self.options.until_ms.unwrap_or(-1))
     }
 
-    /// Where each partition began, and where it ends now. Partitions with records that are not from this restore are left out.
+    /// Each target partition's offset at the start of the restore, and its current end offset. Partitions with records that are not from
+    /// this restore are omitted.
     async fn targets(&self, topics: &[Topic], partitions: &[TopicPartition]) -> Result<Targets> {
         let mut targets = Targets::new();
         if partitions.is_empty() {
@@ -334,7 +339,7 @@ impl<'a> Restore<'a> {
         Ok(targets)
     }
 
-    /// Creates the topics, and marks their partitions.
+    /// Creates the target topics, and marks their partitions as being restored, so that an interrupted restore can resume.
     async fn prepare(
         &self,
         selection: &Selection,
@@ -382,7 +387,7 @@ impl<'a> Restore<'a> {
         Ok(targets)
     }
 
-    /// Another restore may have marks in the same group.
+    /// Deletes this restore's offsets from the marker group. The group itself is deleted only if no other restore has offsets in it.
     async fn remove_marks(&self, targets: &Targets) -> Result<()> {
         if targets.is_empty() {
             return Ok(());

@@ -1,6 +1,7 @@
-//! One run of a backup. A round takes a cut and copies it; the manifest is written after the last round.
+//! One run of a backup. Each round reads a consistent set of offsets and copies the records up to them; the manifest is written after the
+//! last round.
 //!
-//! Compaction and purges can remove records that the cut needs before they are copied. The run then takes a later cut, for which
+//! Compaction and purges can remove needed records before they are copied. The backup then chooses a later consistency point, for which
 //! little is left to copy.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,7 +39,7 @@ pub struct BackupReport {
     pub bytes: u64,
     /// Topics that were deleted, created again or copied again, open transactions, and unreadable ranges.
     pub notes: Vec<String>,
-    /// What the backup lacks, or may lack.
+    /// Messages about data that is, or may be, missing from the backup.
     pub losses: Vec<String>,
 }
 
@@ -118,18 +119,18 @@ pub(super) struct Run<'a> {
     /// The names of the topics to copy; empty for all.
     pub only: &'a [String],
     pub manifest: Manifest,
-    /// The indexes in the manifest of the topics to copy, by name.
+    /// Maps the name of each topic to back up to its index in the manifest.
     pub current: BTreeMap<String, usize>,
     /// The partitions whose backup has not failed in this round, with their topic ids.
     pub partitions: BTreeMap<TopicPartition, Uuid>,
-    /// The selectors of the versions that this run has replaced, by topic name.
+    /// For each topic whose backup this run has superseded with a new version, the selector that identifies the old version.
     pub replaced: BTreeMap<String, String>,
     /// The damaged ranges of partitions with one in-sync replica, at the start of this round.
     pub unreadable: Vec<PartitionRange>,
     /// The failures of this backup round.
     pub failures: Losses,
     pub notes: BTreeSet<String>,
-    /// Records that were written, less those of the tails that they replace.
+    /// The net number of records that this run added to the backup: those written, minus the earlier copies that they replace.
     pub added_records: i64,
     /// When the progress was last saved, on the runtime's clock.
     pub saved_at_ms: u64,
@@ -152,7 +153,7 @@ impl Run<'_> {
         PartitionLog { runtime: self.runtime, admin: self.admin, name, topic_id: self.partitions[name] }
     }
 
-    /// Leaves a partition out of the rest of the round.
+    /// Records that a partition could not be copied, and skips it for the rest of this backup round.
     pub(super) fn fail(&mut self, name: &TopicPartition, cause: &dyn Display) {
         self.partitions.remove(name);
         self.failures.insert(format!("{name} was not copied: {cause}"));
@@ -199,7 +200,7 @@ impl Run<'_> {
             .collect()
     }
 
-    /// A partition that failed before its tail was copied again returns to its earlier state.
+    /// Reverts a partition's backup to its earlier state if it failed before the records after an open transaction were copied again.
     fn roll_back_failed(&mut self, with_tails: Vec<(TopicPartition, Partition)>) {
         let records = |it: &Partition| it.all_files().map(|file| file.records).sum::<u64>().cast_signed();
         for (name, earlier) in with_tails {
@@ -213,7 +214,7 @@ impl Run<'_> {
         }
     }
 
-    /// Groups and partitions that could not be read keep their earlier offsets.
+    /// Stores the groups' offsets in the manifest. Groups and partitions that could not be read keep those of the previous backup.
     fn store_group_offsets(&mut self, cut: &Cut) {
         let unread = BTreeSet::from_iter(
             cut.groups.iter().filter(|(_, offsets)| offsets.is_none()).map(|(group, _)| &group.id),

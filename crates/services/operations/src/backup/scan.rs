@@ -9,7 +9,7 @@ use headwater_records::BatchView;
 use crate::error::Result;
 use crate::partition_log::{FetchedBatch, PartitionLog, is_abort_marker};
 
-/// The transactions in a range of offsets that are not committed at its end.
+/// The transactions in a scanned offset range that were aborted, or are still open at its end.
 #[derive(Debug, Default)]
 pub(super) struct Uncommitted {
     /// The first offset of each open transaction, by producer id.

@@ -8,7 +8,7 @@ use crate::error::{Error, Result};
 use crate::exact::{MARK, is_copy_setting};
 use crate::inventory::{REMOTE_STORAGE, TopicSettings};
 
-/// Under these settings a broker changes, refuses and deletes no record.
+/// The temporary topic settings during a restore, under which a broker does not modify, reject or delete records.
 pub(crate) const WHILE_FILLED: [(&str, &str); 7] = [
     ("cleanup.policy", "delete"),
     ("retention.ms", "-1"),
@@ -19,7 +19,7 @@ pub(crate) const WHILE_FILLED: [(&str, &str); 7] = [
     ("message.timestamp.after.max.ms", "9223372036854775807"),
 ];
 
-/// Besides [`WHILE_FILLED`], the settings that are saved even if their values come from the brokers.
+/// The topic settings that a backup saves even if the topic inherits them from the brokers, in addition to those in [`WHILE_FILLED`].
 const INHERITED: [&str; 4] =
     ["delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "compression.type"];
 
@@ -32,7 +32,8 @@ pub(crate) fn save(TopicSettings { values, overridden }: &TopicSettings, topic: 
     });
 }
 
-/// Gives topics their own settings, and the inherited ones for which this cluster has other defaults. Returns the omissions.
+/// Restores each topic's saved overrides, and also sets inherited values for which this cluster has different defaults. Returns messages
+/// about settings that were not restored.
 pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<String>> {
     let defaults = defaults(admin).await?;
     let mut omissions = Vec::new();
@@ -48,7 +49,7 @@ pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<Strin
         if replace(admin, &topic.name, saved.clone()).await.is_ok() {
             continue;
         }
-        // Apache Kafka does not know Headwater's own settings.
+        // Validate each setting separately to find the rejected ones. For example, Apache Kafka rejects Headwater-specific settings.
         let mut accepted = Vec::new();
         for (name, value) in saved {
             let trial = vec![(ConfigResource::new(ResourceType::Topic, &topic.name), vec![set(name, value)])];
@@ -113,7 +114,7 @@ pub(crate) async fn replace<'s>(
         it.name == REMOTE_STORAGE && it.value.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
     };
     let keeps_tiering = present.is_tiered() && !changes.iter().any(enables_tiering);
-    // A broker may not know yet of the settings that the topic has while it is filled.
+    // Also delete the temporary restore settings that the broker did not report, because its metadata may be stale.
     for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned())) {
         if !is_copy_setting(&name) && changes.iter().all(|change| change.name != name) {
             changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });

@@ -22,7 +22,7 @@ pub(super) struct Listing {
     topics: BTreeMap<String, TopicDescription>,
     /// Topics that may exist and cannot be copied, with the causes.
     skipped: BTreeMap<String, String>,
-    /// Messages about topics that may exist, and whose names are unknown.
+    /// Messages that the topic listing may be incomplete. They are reported as failures of the backup.
     unlisted: Vec<String>,
 }
 
@@ -35,7 +35,8 @@ impl Listing {
 
 /// The topics that a restore is filling. They have only a part of their records, and not their own settings.
 async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
-    // A request for a group that does not exist would create the offsets topic. The cut reports a failure of the listing.
+    // Check that the marker group exists first, because requesting its offsets could create the offsets topic. A ListGroups failure is
+    // reported when the backup reads group offsets.
     if admin.list_groups(&[], &[]).await.unwrap_or_default().iter().all(|it| it.group_id != MARKER_GROUP) {
         return Ok(BTreeSet::new());
     }
@@ -87,7 +88,8 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
             names.insert(entry);
             continue;
         };
-        // Describe the prefix as if it were a topic name: a prefixed ACL that matches it also matches every topic with that prefix.
+        // Test for DESCRIBE permission on the protected prefix by describing it as a topic name: a prefixed ACL that matches it also
+        // matches every topic with that prefix.
         let described = admin.describe_topics(&[prefix.to_owned()]).await?;
         if described
             .iter()
@@ -120,7 +122,7 @@ impl Run<'_> {
             )));
         }
         let listed = names.clone();
-        // A listing omits the topics that the user may not describe. A request by name tells them from deleted ones.
+        // Also describe previously backed-up topics by name. A listing omits unauthorized topics, which would then appear to be deleted.
         names.extend(
             self.manifest.topics.iter().filter(|it| it.missing_since_ms.is_none()).map(|it| it.name.clone()),
         );
@@ -135,7 +137,7 @@ impl Run<'_> {
                 Ok(_) if restoring.contains(&name) => {
                     listing.skipped.extend([(name, format!("its restore has not ended. Repeat the restore. If it is complete or abandoned, check the topic's retention and cleanup.policy, and run `headwater groups delete {MARKER_GROUP}`."))])
                 }
-                // A protected topic, of which the user may see only the replicas and settings.
+                // Skip a protected topic as unauthorized if the user may see only its replicas and settings.
                 Ok(topic) if topic.authorized_operations == 0 && !listed.contains(&name) => {
                     let error = headwater_client::Error::api(ErrorCode::TopicAuthorizationFailed, None);
                     listing.skipped.extend([(name, error.to_string())]);
@@ -166,7 +168,7 @@ impl Run<'_> {
             });
             let topic = &mut topics[index];
             topic.last_seen_ms = self.manifest.time_ms;
-            // During a reassignment a partition has its old and its new replicas.
+            // Use the smallest replica count, because a partition under reassignment has both its old and its new replicas.
             topic.replication_factor =
                 description.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(1);
             topic
@@ -192,7 +194,7 @@ impl Run<'_> {
     /// Finds the listed topics in the manifest, and marks the others as deleted.
     fn find_current(&mut self, listing: &Listing) {
         self.current.clear();
-        // The last entry with an id is its current version.
+        // Search the manifest backward, because the last entry with a topic id is that topic's current version.
         for index in (0..self.manifest.topics.len()).rev() {
             let name = self.manifest.topics[index].name.clone();
             if !self.is_wanted(&name) || listing.skipped.contains_key(&name) {

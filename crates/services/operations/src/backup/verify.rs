@@ -15,7 +15,7 @@ use crate::error::{Error, Result};
 
 const FILES_AT_ONCE: usize = 4;
 
-/// The result of [`verify`].
+/// The result of [`verify`]: the size of a backup, its damaged files, and the data that it lacks.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Verification {
@@ -23,7 +23,7 @@ pub struct Verification {
     pub bytes: u64,
     /// A sentence for each file that is missing or has a wrong checksum.
     pub damaged: Vec<String>,
-    /// What the last run could not copy, and the gaps of all runs.
+    /// Messages about the data that the last backup run could not copy, and about offset gaps from all runs.
     pub losses: Vec<String>,
 }
 

@@ -9,13 +9,13 @@ use std::collections::BTreeSet;
 use super::layout::{Layout, Replica};
 use super::{Load, MIN_BYTE_SCALE, TOLERANCE};
 
-/// A step must gain this part of what a move of an average replica gains.
+/// The minimum balance improvement that justifies a move or swap, as a fraction of the improvement from moving an average replica.
 const MIN_GAIN: f64 = 0.05;
 
 pub(super) fn even_out(layout: &mut Layout<'_>) {
     let open = layout.open_brokers();
     even_out_among(layout, &open);
-    // Racks of unequal size cannot reach the common mean.
+    // Also balance within each rack, because racks of unequal size cannot reach the cluster-wide mean.
     let racks: BTreeSet<_> = open.iter().filter_map(|id| layout.brokers[id].rack).collect();
     for rack in racks {
         let members: Vec<_> =
@@ -52,7 +52,7 @@ impl Mean {
         Self { replicas: mean(|load| load.replicas), bytes: mean(|load| load.bytes) }
     }
 
-    /// Replicas and bytes above the mean.
+    /// How far a broker's replica count and bytes exceed the mean of the brokers; negative if below it.
     fn surplus(self, load: Load) -> (f64, f64) {
         (load.replicas as f64 - self.replicas, load.bytes as f64 - self.bytes)
     }
@@ -73,7 +73,8 @@ impl Mean {
         (surplus.0.abs() < 1.0 || replicas.abs() <= TOLERANCE) && bytes.abs() <= TOLERANCE
     }
 
-    /// How much the cost falls if so many replicas and bytes go from one broker to the other. Bytes count twice: they fill disks.
+    /// The reduction in imbalance if `replicas` replicas and `bytes` bytes move from broker `from` to `to`. Bytes have double weight,
+    /// because they fill disks.
     fn gain(self, from: Load, to: Load, (replicas, bytes): (f64, f64)) -> f64 {
         let cost = |load: Load, sign: f64| {
             let surplus = self.surplus(load);
@@ -91,19 +92,19 @@ fn is_due(layout: &Layout<'_>, mean: Mean, from: i32, to: i32) -> bool {
     is_downhill && !(mean.is_even(layout.load(from)) && mean.is_even(layout.load(to)))
 }
 
-/// The replicas of a topic that the racks allow to move.
+/// The replicas of `topic` on broker `from` that can move to broker `to` within the rack constraints.
 fn movable(layout: &Layout<'_>, topic: &str, from: i32, to: i32) -> BTreeSet<Replica> {
     let held = layout.brokers[&from].held.get(topic).into_iter().flatten();
     held.copied().filter(|(_, index)| layout.may_move(*index, from, to)).collect()
 }
 
-/// Moves and exchanges replicas between two brokers for as long as that pays. Returns whether it did.
+/// Moves or swaps replicas between two brokers while that improves the balance. Returns whether anything changed.
 fn transfer(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i32) -> bool {
     is_due(layout, mean, from, to)
         && (transfer_surplus(layout, mean, from, to) || exchange_within_topics(layout, mean, from, to))
 }
 
-/// Moves replicas only to the broker that has fewer of their topic.
+/// Balances two brokers, moving a replica only to the broker that has fewer replicas of the same topic.
 fn transfer_surplus(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i32) -> bool {
     let has_more = |layout: &Layout<'_>, topic: &str, from, to| {
         layout.topic_count(topic, from) > layout.topic_count(topic, to)
@@ -176,7 +177,8 @@ fn best_step(
         let paying = steps.filter(|step| gain(step) > MIN_GAIN / mean.replicas.max(1.0));
         paying.max_by(|a, b| gain(a).total_cmp(&gain(b)))
     };
-    // Moving replicas of this size evens out the replica count and the bytes at the same time.
+    // First try moving a replica whose size is closest to the byte imbalance divided by the replica count imbalance, because such moves
+    // even out both.
     let fitting = best(&mut nearest(outgoing, bytes / replicas).map(|out| (out, None)));
     let single =
         || best(&mut nearest(outgoing, bytes).chain(outgoing.first().copied()).map(|out| (out, None)));
@@ -194,7 +196,7 @@ fn best_step(
     if allows_single_move { fitting.or_else(single).or_else(exchange) } else { exchange() }
 }
 
-/// The replicas just below and just above a size.
+/// The two replicas whose sizes are closest to `bytes`, one from below and one from above.
 fn nearest(replicas: &BTreeSet<Replica>, bytes: f64) -> impl Iterator<Item = Replica> {
     let bound = (bytes as u64, usize::MAX);
     replicas.range(..bound).next_back().into_iter().chain(replicas.range(bound..).next()).copied()

@@ -26,7 +26,7 @@ pub(super) fn even_out(broker: i32, directories: &[LogDirectory]) -> Vec<Directo
             break;
         }
         let to = (0..open.len()).min_by(|a, b| surplus[*a].total_cmp(&surplus[*b])).unwrap_or(from);
-        // Neither directory may end further from its share than it was.
+        // Move a replica only if neither log directory ends up further from its target size.
         let gap = surplus[from].min(-surplus[to]);
         if (bytes as f64) < 2.0 * gap && super::space::free_in(open[to]).is_none_or(|usable| bytes < usable) {
             surplus[from] -= bytes as f64;

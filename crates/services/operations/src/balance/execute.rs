@@ -1,7 +1,7 @@
 //! Carries out a balancing plan.
 //!
-//! All state is in the cluster. Moves that have begun go on, throttled, if the command is interrupted; the next run waits for them,
-//! plans what is left, and removes the throttles.
+//! The balance command keeps no local state. If it is interrupted, started reassignments continue, still throttled; the next run waits
+//! for them, plans the remaining moves, and removes the throttles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,15 +20,16 @@ use crate::loss::check_copyable;
 
 /// Bytes a second that each broker sends, receives or copies for the moves.
 pub const DEFAULT_THROTTLE: u64 = 50 * 1024 * 1024;
-/// Partitions that move at the same time. It bounds the disk space for replicas that exist twice.
+/// The maximum number of partitions that are moved concurrently. It limits the extra disk space used while both the old and the new
+/// replicas exist.
 const MOVES_AT_ONCE: usize = 100;
-/// A controller refuses more than 10,000 records at once.
+/// The maximum number of partitions per request. The controller rejects a request that needs more than 10,000 metadata records.
 const ELECTIONS_AT_ONCE: usize = 1_000;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const STALL_CHECK_INTERVAL: Duration = Duration::from_secs(3);
 /// How long blocked reassignments are waited for, so that a broker can restart.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
-/// How often the metadata is read until it shows the new leaders.
+/// The maximum number of metadata polls while waiting for newly elected leaders to appear.
 const ELECTION_POLLS: usize = 50;
 const RATES: [&str; 3] = [
     "leader.replication.throttled.rate",
@@ -38,7 +39,8 @@ const RATES: [&str; 3] = [
 const THROTTLED_REPLICAS: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
-/// Plans and moves. `show` gets the plan before anything is changed. Returns the cluster as it is afterwards.
+/// Plans and executes the replica moves that balance the cluster. `show` receives the plan before any change. Returns the resulting
+/// cluster state.
 pub async fn execute(
     runtime: &Runtime,
     admin: &Admin,
@@ -49,7 +51,7 @@ pub async fn execute(
     execute_with(runtime, admin, Plan::of, throttle, observer, show).await
 }
 
-/// As [`execute`], with another function that makes the plan.
+/// Rebalances the cluster like [`execute`], but with a custom planning function.
 pub async fn execute_with(
     runtime: &Runtime,
     admin: &Admin,
@@ -67,7 +69,8 @@ pub async fn execute_with(
     if !earlier.is_empty() {
         let count = earlier.len() as u64;
         mover.observer.say(&format!("Waiting for {} that began earlier.", things(count, "reassignment")));
-        // Apply the current throttle, because the earlier run may have set a lower one.
+        // Apply this run's replication throttle to the reassignments already in progress, because the run that started them may have set
+        // a lower one.
         mover.set_rates(&inventory.view.brokers(), Some(throttle)).await?;
         mover.wait_for_reassignments(0, count).await?;
     }
@@ -106,7 +109,7 @@ pub async fn cancel(
     observer: &mut dyn Observer,
 ) -> Result<()> {
     let (mut view, silent) = probed_view(admin).await?;
-    // Unresponsive brokers keep their throttle rates, but the rates apply to no topic's replicas.
+    // Skip unresponsive brokers. They keep their throttle rates, which have no effect once no topic has throttled replicas.
     silent.into_iter().for_each(|id| view.mark_down(id));
     for partitions in partitions.chunks(ELECTIONS_AT_ONCE) {
         let targets = partitions.iter().map(|name| (name.clone(), None)).collect();
@@ -227,7 +230,7 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// A preferred replica that is not in sync becomes the leader later, by `auto.leader.rebalance.enable`.
+    /// Elects the preferred leaders that are in sync. The others are elected later by `auto.leader.rebalance.enable`.
     async fn elect_preferred_leaders(&self) -> Result<()> {
         for _ in 0..ELECTION_POLLS {
             let mut due = View::of(self.admin).await?.partitions;

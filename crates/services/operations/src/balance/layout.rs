@@ -67,7 +67,8 @@ impl<'a> Layout<'a> {
         one == other || (rack.is_some() && rack == self.brokers[&other].rack)
     }
 
-    /// Whether a replica can move without spreading its partition over the racks worse.
+    /// Whether a replica can move to broker `to`: it has no replica of the partition yet, and the move does not worsen the partition's
+    /// rack distribution.
     pub(super) fn may_move(&self, index: usize, from: i32, to: i32) -> bool {
         !self.partitions[index].replicas.contains(&to)
             && (self.share_rack(from, to)
@@ -79,7 +80,7 @@ impl<'a> Layout<'a> {
         self.brokers[&id].held.get(topic).map_or(0, BTreeSet::len)
     }
 
-    /// The new replica takes the place of the old one, also as the preferred leader.
+    /// Moves a replica to another broker, keeping its position in the replica list and thus any preferred leadership.
     pub(super) fn move_replica(&mut self, index: usize, from: i32, to: i32) {
         let replicas = self.partitions[index].replicas.iter().map(|id| if *id == from { to } else { *id });
         self.assign(index, replicas.collect());

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::layout::Layout;
 
-/// Each change takes a partition from a broker that leads at least two more than the new leader, so the search ends. Changes that also
-/// spread their own topic come first: otherwise one broker could lead all of the busy topic and none of the idle ones.
+/// Moves preferred leadership to brokers that lead at least two fewer partitions, which guarantees termination. Moves that also balance
+/// their own topic come first; otherwise one broker could lead all of a busy topic.
 pub(super) fn even_out(layout: &mut Layout<'_>) {
     let mut of_topic = BTreeMap::<(&str, i32), i64>::new();
     for partition in &layout.partitions {

@@ -87,14 +87,14 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The same inventory always gives the same plan. Brokers whose directories are all cordoned keep their replicas.
+    /// Computes a deterministic balancing plan. Brokers whose log directories are all cordoned keep their replicas.
     pub fn of(inventory: &Inventory) -> Result<Self> {
         let plan = Self::without_space_check(inventory)?;
         plan.check_space(inventory)?;
         Ok(plan)
     }
 
-    /// As [`Self::of`], also if a broker seems to lack the space for its share.
+    /// Computes a balancing plan like [`Self::of`], without checking that the brokers have enough disk space.
     pub fn without_space_check(inventory: &Inventory) -> Result<Self> {
         let view = &inventory.view;
         let mut down: Vec<i32> = view
@@ -120,7 +120,7 @@ impl Plan {
         racks::spread(&mut layout);
         topics::spread(&mut layout);
         brokers::even_out(&mut layout);
-        // Spreading a topic can allow a move that rack constraints prevented before.
+        // Repeat until nothing changes, because spreading a topic can allow a move that rack constraints prevented before.
         while topics::spread(&mut layout) {
             brokers::even_out(&mut layout);
         }

@@ -2,9 +2,9 @@
 
 use crate::inventory::LogDirectory;
 
-/// The default of `headwater.log.dir.reserve.bytes` is this much, or a twentieth of a smaller file system.
+/// The disk space that a broker keeps free by default (`headwater.log.dir.reserve.bytes`), unless 5% of the file system is less.
 const MAX_RESERVE_BYTES: u64 = 64 << 20;
-/// Two readings of one file system's free space differ by at most this part of its size.
+/// The tolerance for treating two free space readings as coming from one file system, as a divisor of its total size.
 const READING_DIVISOR: u64 = 1_000;
 
 /// The free bytes of a directory's file system above the reserve; `None` if the broker does not report them.

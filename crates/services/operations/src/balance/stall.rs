@@ -6,10 +6,11 @@ use headwater_client::messages::list_partition_reassignments_response::OngoingPa
 use super::space;
 use crate::inventory::Inventory;
 
-/// With less free space, a batch of the default maximum size does not fit.
+/// The minimum free space of a log directory: with less, a record batch of the default maximum size does not fit.
 const MIN_FREE_BYTES: u64 = 1 << 20;
 
-/// The cause for the first reassignment that is blocked, as a clause. The inventory lacks the directories of silent brokers.
+/// Explains why the first blocked reassignment cannot finish, such as "orders-0 has no leader". Unresponsive brokers have no log
+/// directories in `inventory`.
 pub(super) fn cause(
     inventory: &Inventory,
     moves: &[(TopicPartition, OngoingPartitionReassignment)],
@@ -22,7 +23,8 @@ pub(super) fn cause(
         }
         let is_awaited = |id: &&i32| !partition.isr.contains(id) && !ongoing.removing_replicas.contains(id);
         let is_copying = ongoing.adding_replicas.iter().any(|id| is_awaited(&id));
-        // After the copies, the controller waits for the replicas that stay, so that the ISR does not shrink.
+        // Once the new replicas are in sync, check the retained ones: the controller also waits for those, so that the ISR does not
+        // shrink.
         let awaited = if is_copying { &ongoing.adding_replicas } else { &ongoing.replicas };
         awaited.iter().filter(is_awaited).find_map(|id| {
             if !inventory.view.is_up(*id) {

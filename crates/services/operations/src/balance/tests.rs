@@ -8,7 +8,8 @@ use crate::inventory::LogDirectory;
 
 const MIB: u64 = 1024 * 1024;
 
-/// Brokers from 1 on in the racks that the letters name (`-` is none), with partitions of these sizes and replicas.
+/// Builds a test cluster with one broker per character of `racks`, numbered from 1. The character is the rack (`-` for none). Each
+/// partition is given as (bytes, replicas).
 fn inventory(racks: &str, partitions: &[(u64, Vec<i32>)]) -> Inventory {
     let replicas: Vec<&[i32]> = partitions.iter().map(|(_, replicas)| replicas.as_slice()).collect();
     let mut view = headwater_health::View::sample(&"v".repeat(racks.len()), &replicas);
@@ -39,7 +40,7 @@ fn after(plan: &Plan, partitions: &[(u64, Vec<i32>)]) -> Vec<(u64, Vec<i32>)> {
     partitions
 }
 
-/// The largest distance of a broker from the mean, as a part of the mean.
+/// The largest deviation of a broker's planned load from the mean, as a fraction of the mean.
 fn spread(plan: &Plan, part: fn(&Load) -> u64) -> f64 {
     let values: Vec<f64> = plan.loads.values().map(|(_, after)| part(after) as f64).collect();
     let mean = values.iter().sum::<f64>() / values.len() as f64;
@@ -55,7 +56,7 @@ fn assert_even(plan: &Plan) {
 
 #[test]
 fn a_fourth_broker_gets_a_quarter_and_nothing_else_is_copied() {
-    // Empty internal partitions, and a topic.
+    // Fifty empty internal partitions, and a topic with twelve partitions of 100 MiB.
     let partitions = dealt(3, [0; 50].into_iter().chain([100 * MIB; 12]));
     let plan = Plan::of(&inventory("----", &partitions)).expect("a plan");
     assert_even(&plan);
@@ -185,7 +186,7 @@ fn every_topic_is_spread_over_all_brokers() {
 #[test]
 fn a_file_system_counts_once_and_without_its_reserve() {
     let fits = |disks: &[(u64, u64)]| {
-        // The fourth broker gets 90 MiB.
+        // Balancing this cluster moves 90 MiB to the empty fourth broker.
         let mut cluster = inventory("----", &dealt(3, [10 * MIB; 12]));
         let directories = disks.iter().map(|(total, free)| LogDirectory {
             total_bytes: Some(total * MIB),

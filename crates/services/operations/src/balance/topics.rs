@@ -1,12 +1,13 @@
 //! Spreads each topic over the brokers, so that every topic gains capacity from a new broker.
 //!
-//! A replica moves while one broker has at least two more of its topic than another, as far as the racks allow.
+//! Replicas of a topic are moved until the brokers' replica counts for that topic differ by at most one, as far as rack constraints
+//! allow.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::layout::{Layout, Replica};
 
-/// Returns whether a replica has moved.
+/// Spreads each topic's replicas evenly over the brokers. Returns whether any replica has moved.
 pub(super) fn spread(layout: &mut Layout<'_>) -> bool {
     let topics: BTreeSet<_> = layout.partitions.iter().map(|it| it.topic).collect();
     let mut has_changed = false;
@@ -42,8 +43,8 @@ impl TopicSpread<'_> {
         let mean_count = order.iter().map(|(count, _)| count).sum::<usize>() as f64 / order.len() as f64;
         let mean_bytes = self.bytes.values().sum::<u64>() as f64 / order.len() as f64;
         for &(most, from) in order.iter().rev() {
-            // Moving replicas of this size brings the source broker to the mean in both bytes and replica count, so no reverse move is
-            // needed.
+            // Compute the ideal size of a replica to move: one that brings the source broker to the mean in both bytes and replica count,
+            // so that no reverse move is needed.
             let size = ((self.bytes[&from] as f64 - mean_bytes) / (most as f64 - mean_count).max(1.0)) as u64;
             for &(_, to) in order.iter().take_while(|(count, _)| count + 2 <= most) {
                 if self.blocked.contains(&(from, to)) {

@@ -10,7 +10,7 @@ use super::{Facts, Finding, some_of, word};
 pub(super) const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
 pub(super) const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
 const SCHEMAS_TOPIC: &str = "_schemas";
-/// The default names, in the syntax of [`PROTECTED_TOPICS`].
+/// The default names of the registry's, Connect's and the SQL service's state topics, in the syntax of [`PROTECTED_TOPICS`].
 const STATE_TOPICS: &str = "_schemas,_headwater-connect-*,_headwater-sql-*";
 const ALL_USERS: &str = "User:*";
 
@@ -39,7 +39,8 @@ fn wildcard_principals<'a>(access: &'a Access, topic: &str, operation: AclOperat
         .iter()
         .filter(|acl| applies(acl, topic, operation))
         .partition(|acl| is_wildcard(acl) && acl.entry.permission_type == AclPermissionType::Allow);
-    // A DENY removes the access, and an ALLOW by name or prefix shows that it is intended.
+    // Ignore a wildcard ALLOW if another ACL covers it: a DENY removes the access, and an ALLOW by name or prefix shows that it is
+    // intended.
     let is_decided = |wildcard: &AclBinding| {
         others.iter().any(|AclBinding { entry, .. }| {
             (entry.principal == wildcard.entry.principal || entry.principal == ALL_USERS)
@@ -82,7 +83,7 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
         advice: format!(
             "Set {PROTECTED_TOPICS} on every node (docs/secure/service-access.md), or deny the access to each principal other than that of the services."
         ),
-        // A DENY for all users would include the services.
+        // Suggest no DENY command for `User:*`, because it would also deny the services.
         command: facts.command("kafka-acls", &deny).filter(|_| !principals.contains(&ALL_USERS)),
     });
     Vec::from_iter(finding)

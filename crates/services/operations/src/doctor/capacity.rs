@@ -1,4 +1,4 @@
-//! Rules about disks and the distribution of load.
+//! The doctor's checks for disk capacity, hot partitions, and load imbalance between brokers.
 
 use headwater_client::TopicPartition;
 use headwater_health::words::{duration, number, size, things};
@@ -14,13 +14,15 @@ const DAY_MS: f64 = 86_400_000.0;
 const HOT_FACTOR: u64 = 4;
 /// Topics with fewer records are not checked for hot partitions.
 const MIN_HOT_RECORDS: u64 = 10_000;
-/// Kafka's documented rule of thumb. Failovers and restarts take time for each replica.
+/// The average number of replicas per broker above which a finding is reported. This is Kafka's documented guideline: each replica adds
+/// to failover and restart time.
 const MAX_REPLICAS: u64 = 4_000;
-/// Balancing is advised if it relieves a broker of this part of its replicas, bytes or leaders, and of at least these amounts.
+/// Balancing is recommended only if it reduces a broker's replicas, bytes or leaders by at least this fraction, and by the absolute
+/// minimums below.
 const MIN_RELIEF: f64 = 0.2;
 const MIN_RELIEF_AMOUNT: Load = Load { replicas: 4, bytes: 64 * 1024 * 1024, leaders: 4 };
 
-/// How a replica will grow.
+/// A replica's projected disk usage: its daily growth, and the limit that retention sets.
 struct Growth<'a> {
     topic: &'a str,
     bytes_per_day: f64,
@@ -137,7 +139,7 @@ pub(super) fn hot_partitions(facts: &Facts) -> Vec<Finding> {
         let sum = |part: fn(&Log) -> u64| (part(&facts.log(&hottest.name)), all.iter().map(|it| part(&facts.log(&it.name))).sum::<u64>());
         let is_hot = |(own, total): (u64, u64)| own * (all.len() as u64 - 1) >= HOT_FACTOR * (total - own);
         let (own, total) = sum(|log| log.records);
-        // After partitions were added, the old ones are larger but get no more than the new ones.
+        // Require skew in new records too: after partitions are added, the old ones are larger without getting more traffic.
         (total >= MIN_HOT_RECORDS && is_hot((own, total)) && is_hot(sum(|log| log.new_records))).then(|| Finding {
             check: "hot-partition",
             title: format!("{} is a hot partition", hottest.name),

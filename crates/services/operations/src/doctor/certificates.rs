@@ -1,4 +1,4 @@
-//! The brokers' certificates. Kafka's protocol does not tell them, so each takes a TLS handshake.
+//! Collects the brokers' TLS certificates with one handshake per broker, because no Kafka API returns them.
 
 use std::io;
 use std::net::{TcpStream, ToSocketAddrs as _};

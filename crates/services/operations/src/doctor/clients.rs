@@ -14,7 +14,7 @@ const MIN_LAG_GROWTH: u64 = 100;
 /// The threshold for large records: half of the default `max.message.bytes`.
 const LARGE_RECORD_BYTES: u64 = 512 * 1024;
 const TINY_BATCH_BYTES: u64 = 1_024;
-/// Batches a second, below which their size does not matter.
+/// The minimum rate, in batches per second, at which very small producer batches are reported.
 const BUSY_BATCH_RATE: f64 = 200.0;
 
 pub(super) fn hanging_transactions(facts: &Facts) -> Vec<Finding> {

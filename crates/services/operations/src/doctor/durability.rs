@@ -1,4 +1,4 @@
-//! Rules about what the next failure would cost.
+//! The `headwater doctor` checks for risks of data loss or downtime at the next failure.
 
 use headwater_health::Placed;
 use headwater_health::unknown::Unknown;
@@ -97,7 +97,8 @@ pub(super) fn replicas(partitions: &[Placed]) -> usize {
     partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(0)
 }
 
-/// A cluster with fewer than three brokers is taken to be for development.
+/// Reports topics with fewer than three replicas. A cluster with fewer than three brokers is assumed to be for development, and is
+/// exempt.
 pub(super) fn replication_factor(facts: &Facts) -> Vec<Finding> {
     let brokers = facts.inventory.view.those(|member| member.broker.is_some()).len();
     let thin: Vec<_> =

@@ -1,4 +1,4 @@
-//! What the rules know of a cluster.
+//! The cluster data that the rules of `headwater doctor` evaluate.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +38,7 @@ pub(super) struct Access {
     pub topic_acls: Vec<AclBinding>,
     /// `headwater.acl.protected.topics` of each broker whose settings the user may read. It is empty where a broker lacks the setting.
     pub protected_topics: Vec<String>,
-    /// A broker has `headwater.acl.strict.subjects=false`.
+    /// Whether any broker has strict ACLs for registry subjects turned off (`headwater.acl.strict.subjects=false`).
     pub has_lenient_subjects: bool,
 }
 
@@ -71,7 +71,7 @@ pub(super) struct Group {
     pub idle_members: usize,
     /// The topics that are assigned to its members.
     pub topics: Vec<String>,
-    /// The group's lag at the second measurement.
+    /// The group's lag in the later of the two offset samples that `headwater doctor` takes.
     pub lag: u64,
     /// The records produced between the two measurements, in the partitions for which the group has offsets.
     pub produced: u64,
@@ -103,7 +103,7 @@ pub(super) struct OpenTransaction {
     pub producer_id: i64,
     /// The transaction's start time if its coordinator knows it, otherwise the timestamp of its last record.
     pub since_ms: i64,
-    /// `None` if no coordinator knows the transaction, in which case no timeout will end it.
+    /// The open transaction's transactional id. `None` if no coordinator knows the transaction, in which case no timeout will end it.
     pub transactional_id: Option<String>,
 }
 

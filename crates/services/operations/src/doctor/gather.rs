@@ -35,7 +35,7 @@ const SETTINGS: [&str; 9] = [
 const DAY_MS: i64 = 86_400_000;
 /// A rate is averaged over at least this long, so that the first load of a new topic is not taken for its steady rate.
 const MIN_RATE_MS: i64 = 3_600_000;
-/// The largest topics are sampled.
+/// The number of topics whose record batches are sampled, largest first.
 const SAMPLED_TOPICS: usize = 100;
 const SAMPLED_RECORDS: i64 = 500;
 const SAMPLED_BYTES: i32 = 1024 * 1024;
@@ -49,7 +49,8 @@ struct OffsetSnapshot {
     shares: BTreeMap<String, BTreeMap<TopicPartition, ShareProgress>>,
 }
 
-/// The first of two measurements of a cluster. The traffic between them shows growing lag and tiny batches.
+/// The first of the two cluster measurements that `headwater doctor` takes. Comparing them detects growing consumer lag and very small
+/// producer batches.
 ///
 /// Partitions and groups that cannot be read are left out. Times are milliseconds since 1970.
 pub struct Examination {
@@ -69,7 +70,8 @@ impl Examination {
         Ok(Self { inventory, unknown, settings, began_ms, first })
     }
 
-    /// Takes the second measurement. Suggested commands use `bootstrap_servers`, or else a broker that is up.
+    /// Takes the second sample of the cluster's offsets, and returns all facts for the doctor's checks. Suggested commands use
+    /// `bootstrap_servers`, or else a running broker.
     pub async fn finish(
         self,
         admin: &Admin,
@@ -113,7 +115,7 @@ struct Reader<'a> {
     admin: &'a Admin,
     /// The partitions whose leaders respond.
     partitions: Vec<TopicPartition>,
-    /// Listing groups or transactions needs a response from every broker.
+    /// Whether every broker responds. If not, groups and transactions are not listed, because that needs a response from all brokers.
     all_brokers_respond: bool,
 }
 
@@ -129,7 +131,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Offsets with their timestamps.
+    /// Lists each partition's offset for `spec` with its timestamp, skipping failed lookups.
     async fn listed(
         &self,
         spec: OffsetSpec,
@@ -198,7 +200,8 @@ impl<'a> Reader<'a> {
         for (name, offset, timestamp) in since_yesterday.await {
             if let Some(log) = logs.get_mut(&name) {
                 let records = distance(offset, second.ends[&name]);
-                // If the log has older records, it has existed for the whole day.
+                // Average the write rate over a full day if the log has older records, and otherwise over the time since its first
+                // record.
                 let span_ms = if records < log.records {
                     DAY_MS
                 } else {

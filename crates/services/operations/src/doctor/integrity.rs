@@ -29,7 +29,7 @@ pub(super) fn unreadable_records(facts: &Facts) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Omits the partitions that [`unreadable_records`] reports.
+/// Reports partitions with a damaged replica, except those that [`unreadable_records`] reports.
 pub(super) fn damaged_replicas(facts: &Facts) -> Vec<Finding> {
     let mut damaged = facts.integrity.damaged.clone();
     for range in facts.integrity.unreadable(&facts.inventory.view) {

@@ -26,7 +26,7 @@ pub struct Finding {
     pub check: &'static str,
     /// A heading that states the problem.
     pub title: String,
-    /// What was seen, and why it matters.
+    /// A description of the problem observed in the cluster and of its consequences.
     pub evidence: String,
     /// The recommended fix.
     pub advice: String,
@@ -67,7 +67,7 @@ pub fn examine(facts: &Facts) -> Vec<Finding> {
     RULES.iter().flat_map(|rule| rule(facts)).collect()
 }
 
-/// A name as one word of a shell command. Group ids and transactional ids can be any text.
+/// Quotes a name, if necessary, as one shell argument. Group ids and transactional ids can contain any character.
 pub fn word(name: &str) -> String {
     let is_plain = |it: char| it.is_ascii_alphanumeric() || "._-:,/".contains(it);
     if !name.is_empty() && name.chars().all(is_plain) {

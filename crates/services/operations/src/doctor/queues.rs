@@ -1,4 +1,4 @@
-//! Rules about share groups.
+//! The doctor's checks for share groups, such as stalled partitions and unusable dead-letter topics.
 
 use headwater_health::words::{duration, number, things};
 
@@ -35,8 +35,9 @@ pub(super) fn stalled_share_groups(facts: &Facts) -> Vec<Finding> {
         .iter()
         .filter(|it| facts.interval_ms >= MIN_LAG_INTERVAL_MS && !it.has_delivery_times);
     let findings = groups.filter_map(|group| {
-        // One record in back-off also blocks the start offset while others are consumed, so a stall requires the lag to grow too. The
-        // threshold is half of the new records, because lags and end offsets are not read at the same time.
+        // A share partition counts as stalled only if its lag also grows, because one record in retry back-off holds the start offset
+        // while later records are consumed. Require growth by only half of the new records, because lags and end offsets are read at
+        // different times.
         let stalled = group.progress.iter().filter(|(name, [before, after])| {
             before.lag >= MIN_STALLED_LAG
                 && after.start_offset == before.start_offset

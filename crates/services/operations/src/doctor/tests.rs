@@ -35,7 +35,7 @@ fn healthy() -> Facts {
             Sample { batches: 10, records: 500, bytes: 500_000, largest_record: 1_200 },
         )]
         .into(),
-        // The group keeps up, and has committed two thirds of the records produced in the interval.
+        // A group that counts as healthy: it has committed two thirds of the records produced during the sampling interval.
         groups: vec![Group {
             id: "g".to_owned(),
             members: 3,
@@ -71,7 +71,8 @@ fn transaction(id: Option<&str>, age_ms: i64) -> OpenTransaction {
     }
 }
 
-/// The title and the command of the only finding after a change.
+/// Applies `change` to a healthy cluster, asserts that `check` reports the only finding, and returns that finding's title and suggested
+/// command.
 #[track_caller]
 fn found(check: &str, change: impl FnOnce(&mut Facts)) -> (String, String) {
     let mut facts = healthy();
@@ -175,7 +176,7 @@ fn clients() {
 
 #[test]
 fn share_groups() {
-    // The partition gets 1,000 records between the two looks.
+    // The partition receives 1,000 records between the two measurements.
     let group = |start_offset, lag| {
         let looks = [ShareProgress { start_offset: 7, lag: 9_001 }, ShareProgress { start_offset, lag }];
         ShareGroup {

@@ -1,4 +1,4 @@
-//! Appends to a copy exactly once.
+//! Appends batches exactly once to an offset-preserving copy of a topic.
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
@@ -31,7 +31,8 @@ pub(crate) fn outcome(response: ProduceResponse) -> headwater_client::Result<()>
 }
 
 impl PartitionLog<'_> {
-    /// Empties the buffer into the copy, and waits for the commit. It fails with OFFSET_OUT_OF_RANGE if the copy ends elsewhere.
+    /// Appends the buffered batches to the target partition at their original offsets, and waits until they are committed. Fails with
+    /// OFFSET_OUT_OF_RANGE if the target's log end offset is not the expected one.
     pub async fn append_copied(&self, buffer: &mut CopyBuffer) -> Result<()> {
         for chunk in buffer.take() {
             self.append_chunk(chunk).await?;
@@ -50,7 +51,8 @@ impl PartitionLog<'_> {
                 outcome => return Ok(outcome?),
             }
             self.runtime.sleep(RETRY_INTERVAL).await;
-            // An earlier attempt may have been committed, or after a failover a part of it.
+            // Read the end offset before retrying, because an earlier append may have been committed in full, or in part after a
+            // failover.
             let end = self.list_offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
             if end == offsets.end {
                 return Ok(());

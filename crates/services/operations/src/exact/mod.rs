@@ -1,7 +1,7 @@
-//! Exact copies, which restores and mirrors fill: topics in Headwater that have the offsets of another topic.
+//! Exact copies: Headwater topics that preserve the record offsets of a source topic. Restores and mirrors write them.
 //!
-//! A copy is [marked](mark), filled with [`PartitionLog::append_copied`], and [promoted](promote). Its log end offsets are the only
-//! record of the progress, so a writer that is killed continues without a duplicate.
+//! The target topic is [marked](mark) as a copy, filled with [`PartitionLog::append_copied`], and then [promoted](promote) to a normal
+//! topic. Progress is read from its log end offsets, so a killed writer resumes without duplicates.
 
 pub(crate) mod append;
 pub(crate) mod digest;
@@ -19,7 +19,7 @@ use crate::inventory::{TOPICS_PER_REQUEST, TopicSettings, partition};
 pub use crate::partition_log::PartitionLog;
 use crate::partition_log::{RETRY_INTERVAL, RETRY_TIMEOUT};
 
-/// The topic setting that marks a copy.
+/// The topic setting that marks a topic as an offset-preserving copy that a restore or mirror is still writing.
 pub(crate) const MARK: &str = "headwater.copy";
 
 pub(crate) fn is_copy_setting(name: &str) -> bool {
@@ -70,9 +70,11 @@ pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<
     Ok(denied.map(|(topic, _)| format!("the user lacks ALTER on {topic}")))
 }
 
-/// Why no new copy may be marked now, in a cluster without an [`obstacle`].
+/// Returns an error message if a broker is stopped, which prevents starting an offset-preserving copy even if the cluster has no other
+/// [`obstacle`].
 ///
-/// The release of a stopped broker is unknown. As a leader, an older one would accept producers at the offsets of the source's records.
+/// A stopped broker may run an older version that does not support exact topic copies. As leader, it would let producers write at offsets
+/// that the source topic's records need.
 pub(crate) async fn stopped_broker(admin: &Admin) -> Result<Option<String>> {
     let brokers = admin.describe_cluster(true).await?.brokers;
     Ok(brokers.iter().find(|it| it.is_fenced).map(|broker| {
@@ -81,13 +83,14 @@ pub(crate) async fn stopped_broker(admin: &Admin) -> Result<Option<String>> {
     }))
 }
 
-/// Marks topics as copies of the topics with these ids. Afterwards no broker accepts their ordinary producers.
+/// Marks each topic as an exact copy of the source topic with the given id. Brokers then reject writes to it from ordinary producers.
 pub async fn mark(runtime: &Runtime, admin: &Admin, topics: &[(String, Uuid)]) -> Result<()> {
     let topics = topics.iter().map(|(name, id)| (name.clone(), TopicOrigins::default().of_copy(*id, &[])));
     set_marks(runtime, admin, &Vec::from_iter(topics), true).await
 }
 
-/// Turns complete copies into ordinary topics with these origins. Afterwards all brokers accept their producers.
+/// Promotes fully copied topics to ordinary topics, and records the topics that they were copied from. Afterwards all brokers accept
+/// ordinary produce requests for them.
 pub async fn promote(runtime: &Runtime, admin: &Admin, topics: &[(String, TopicOrigins)]) -> Result<()> {
     set_marks(runtime, admin, topics, false).await
 }
@@ -129,7 +132,7 @@ async fn set_marks(
     Ok(())
 }
 
-/// A broker that does not report the new marks yet.
+/// Finds a broker that does not yet report the change to the topics' exact-copy setting.
 async fn lagging_broker(
     admin: &Admin,
     request: &DescribeConfigsRequest,

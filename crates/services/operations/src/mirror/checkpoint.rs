@@ -12,22 +12,22 @@ use crate::exact::PartitionLog;
 pub(super) const CHECKPOINT_GROUP: &str = "headwater-mirror";
 const PARTITIONS_PER_REQUEST: usize = 1_000;
 
-/// A mirrored partition's checkpoint. It is stored before the first batch of a leader epoch is copied, so it gives the epoch of the
-/// copy's end after any crash.
+/// The source leader epoch and catch-up time of a mirrored partition. It is stored before the first batch of each leader epoch is copied,
+/// so the epoch at the mirror's log end is known after any crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
-    /// The source's leader epoch from `epoch_start` on; -1 if it is unknown.
+    /// The source partition's leader epoch for offsets from `epoch_start` on; -1 if unknown.
     pub epoch: i32,
     epoch_start: i64,
     previous_epoch: i32,
-    /// When the copy last had all committed records of the source, or none.
+    /// The last time at which the mirrored partition was empty or had all committed records of its source.
     pub caught_up_ms: i64,
-    /// The copy may differ from the source, so the switch-over compares their records.
+    /// Whether the mirror partition may differ from the source partition, so that their records must be compared at switch-over.
     pub needs_verification: bool,
 }
 
 impl Checkpoint {
-    /// The checkpoint of a copy with this log end offset.
+    /// Loads the mirror checkpoint of a target partition whose log end offset is `end_offset`.
     pub(super) async fn load(copy: PartitionLog<'_>, end_offset: i64) -> Result<Self> {
         let new = Self {
             epoch: -1,
@@ -53,7 +53,7 @@ impl Checkpoint {
         })
     }
 
-    /// The checkpoint for a batch of `epoch` at the copy's log end offset.
+    /// The updated checkpoint for appending a batch of leader epoch `epoch` to the mirror partition at `end_offset`.
     pub(super) fn in_epoch(self, epoch: i32, end_offset: i64) -> Self {
         if epoch == self.epoch {
             self
@@ -79,7 +79,8 @@ pub(super) async fn store(target: &Admin, checkpoints: &[(TopicPartition, Commit
 }
 
 impl Mirror<'_> {
-    /// Stores the times of the checkpoints, which also keeps the group's offsets from expiring.
+    /// Commits each mirrored partition's checkpoint, with its latest timestamp, to the checkpoint group in the target cluster. This also
+    /// keeps that group's offsets from expiring.
     pub(super) async fn store_checkpoints(&self) -> Result<()> {
         let copying = self.partitions.iter().filter(|(name, _)| self.topics[&name.topic].is_copying());
         let checkpoints =
@@ -87,7 +88,7 @@ impl Mirror<'_> {
         store(&self.clusters.target, &Vec::from_iter(checkpoints)).await
     }
 
-    /// Another mirror may have checkpoints in the same group.
+    /// Deletes this mirror's checkpoints. Their consumer group is deleted only if no other mirror has checkpoints in it.
     pub(super) async fn delete_checkpoints(&self) -> Result<()> {
         let target = &self.clusters.target;
         let stored =

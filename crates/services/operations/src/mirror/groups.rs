@@ -10,11 +10,12 @@ use crate::backup::commit_metadata::portable;
 use crate::backup::groups::{self, Group, GroupOffsets};
 use crate::error::{Error, Result, all};
 
-/// A group in one cluster.
+/// A group's state in the source or target cluster: whether it has members, and its offsets.
 #[derive(Default)]
 pub(super) struct GroupState {
     pub has_members: bool,
-    /// The group's offsets in the mirrored topics that are not promoted.
+    /// The group's offsets in the topics that are still being mirrored. Topics already promoted to normal topics in the target cluster
+    /// are excluded.
     pub offsets: GroupOffsets,
 }
 
@@ -25,7 +26,8 @@ pub(super) struct MirroredGroup {
 }
 
 impl MirroredGroup {
-    /// The partitions in which the target's offset would skip records, as after a rehearsal.
+    /// The partitions in which the group's offset in the target cluster is ahead of the source's, so that consumers would skip records.
+    /// This can follow a failover test.
     pub(super) fn ahead(&self) -> impl Iterator<Item = &TopicPartition> {
         let offsets = self.target.offsets.iter();
         offsets
@@ -33,7 +35,7 @@ impl MirroredGroup {
             .map(|(name, _)| name)
     }
 
-    /// Gives the target exactly the source's offsets.
+    /// Replaces the group's offsets in the target cluster with those of the source cluster.
     pub(super) async fn overwrite(&self, target: &Admin) -> Result<()> {
         let id = &self.group.id;
         let extra =
@@ -108,7 +110,8 @@ impl Mirror<'_> {
         Ok((selected, omitted))
     }
 
-    /// Moves the target's groups forward, for rehearsals and in case the source is lost. Only a switch-over moves them back.
+    /// Advances the committed offsets of the target cluster's groups to those of the source, for failover tests and in case the source is
+    /// lost. Only a switch-over moves offsets backwards.
     pub(super) async fn advance_groups(&mut self) -> Result<()> {
         for MirroredGroup { group, source, target } in self.read_groups().await? {
             let mut offsets = source.offsets;

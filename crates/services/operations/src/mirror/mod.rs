@@ -64,17 +64,17 @@ pub struct MirrorStatus {
     pub total: i64,
     /// The offsets that the target has not committed yet.
     pub lag: i64,
-    /// Whether the target has all that was committed in the source at the start of the pass.
+    /// Whether the target cluster has all records that were committed on the source cluster when this mirroring pass started.
     pub caught_up: bool,
     /// Whether all topics have switched over.
     pub promoted: bool,
     /// Topics that are stopped until the user acts.
     pub failures: BTreeSet<String>,
-    /// Errors that are retried.
+    /// The messages of transient errors, which the mirror retries without user action.
     pub outages: BTreeSet<String>,
     /// Notes on what differs between the clusters or is not mirrored.
     pub notes: BTreeSet<String>,
-    /// Every partition has caught up or is stopped.
+    /// Whether every mirrored partition has either caught up with the source or stopped mirroring.
     #[serde(skip)]
     pub is_settled: bool,
 }
@@ -87,7 +87,7 @@ struct Clusters {
 }
 
 impl Clusters {
-    /// A partition in the source and in the target.
+    /// Readers for a partition's log in the source cluster and in the target cluster, in that order.
     fn logs<'a>(&'a self, name: &'a TopicPartition, topic: &MirroredTopic) -> [PartitionLog<'a>; 2] {
         [(&self.source, topic.source_id), (&self.target, topic.copy_id)]
             .map(|(admin, topic_id)| PartitionLog { runtime: &self.runtime, admin, name, topic_id })
@@ -101,14 +101,14 @@ pub struct Mirror<'a> {
     partitions: BTreeMap<TopicPartition, Mirrored>,
     /// The schema merge, if the target has its own `_schemas` topic. That topic is then not in `topics`.
     schemas: Option<SchemaMerge>,
-    /// Since the last refresh of the topics.
+    /// The notes for the user that were collected since the last refresh of the topics.
     notes: BTreeSet<String>,
     /// The retriable errors since the offsets were last listed.
     outages: BTreeSet<String>,
 }
 
 impl<'a> Mirror<'a> {
-    /// `source` and `target` are client properties.
+    /// Creates a mirror from the client properties of the `source` and `target` clusters.
     pub fn new(
         runtime: &Runtime,
         source: &Properties,

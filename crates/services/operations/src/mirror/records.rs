@@ -17,16 +17,17 @@ use crate::partition_log::{FetchedBatch, PartitionLog, invalid_batch, truncated}
 /// A partition with a backlog yields to the others after this many fetches.
 const FETCHES_PER_PASS: usize = 32;
 
-/// A partition in both clusters.
+/// The mirroring state of one partition: its offset ranges in the source and target clusters, and its checkpoint.
 #[derive(Default)]
 pub(super) struct Mirrored {
     /// The source partition's offsets, from the log start offset to the high watermark.
     pub source: Range<i64>,
     /// The source's last stable offset.
     pub stable_offset: i64,
-    /// A promoted copy counts as ending where it was promoted.
+    /// The target partition's offset range. For a promoted topic, it ends at the offset at which the topic was promoted.
     pub copy: Range<i64>,
-    /// The checkpoint; `None` until it is loaded for the copy's end offset and checked against the source.
+    /// The partition's mirror checkpoint; `None` until it has been loaded for the target's log end offset and checked against the source
+    /// cluster.
     pub checkpoint: Option<Checkpoint>,
     /// Whether the partition's offsets were listed in the current mirroring pass.
     is_listed: bool,
@@ -110,7 +111,8 @@ impl Mirror<'_> {
 
     fn note_error(&mut self, name: &TopicPartition, error: &Error) {
         let remedy = match error {
-            // The next passes find the new offsets, or that another process has promoted the topic.
+            // Treat these errors as temporary: a later mirroring pass reads the new offsets, or detects that another process has promoted
+            // the topic.
             Error::Client(it)
                 if it.retriable()
                     || it.is(ErrorCode::OffsetOutOfRange)
@@ -133,7 +135,7 @@ impl Mirrored {
         (self.source.end - self.copy.end.max(self.source.start)).max(0)
     }
 
-    /// After an error there is no checkpoint, so the next pass loads the stored one.
+    /// Copies a partition's missing batches to the target. An error clears the cached checkpoint, so the next pass loads the stored one.
     async fn catch_up(
         &mut self,
         [source, copy]: [PartitionLog<'_>; 2],
@@ -171,7 +173,8 @@ impl Mirrored {
                 break;
             }
             let fetched = source.fetch(self.copy.end, checkpoint.epoch, ReadCommitted).await?;
-            // The source may have removed a tombstone for a key that the copy has.
+            // If the mirror has lagged for longer than the tombstone retention, the source may have removed a tombstone for a key that
+            // the target still has.
             let behind_ms = source.runtime.wall_clock_ms() - checkpoint.caught_up_ms;
             let may_lack_tombstones =
                 !self.copy.is_empty() && tombstone_lifetime_ms.is_some_and(|ms| behind_ms >= ms);

@@ -15,11 +15,12 @@ use crate::error::Result;
 use crate::exact::PartitionLog;
 use crate::inventory::partition;
 
-/// The configuration of this subject has the highest id that a Headwater registry has assigned in its context.
+/// The special subject whose configuration stores the highest schema id that a Headwater registry has assigned in the subject's context.
 const MAX_ID_SUBJECT: &str = "__headwater.max.id";
 const NAMED_CONFLICTS: usize = 10;
 
-/// The key of a record. Registries order its members differently.
+/// The parsed JSON key of a record in the schemas topic. Keys cannot be compared as bytes, because registries order the JSON members
+/// differently.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 struct Key {
     keytype: String,
@@ -28,7 +29,8 @@ struct Key {
 }
 
 impl Key {
-    /// The context, and the subject in it. The subject is empty in a setting of the whole context.
+    /// Splits the subject of a `_schemas` key into its registry context and unqualified name. The name is empty for a context-wide
+    /// setting.
     fn scope(&self) -> (&str, &str) {
         let subject = self.subject.as_deref().unwrap_or_default();
         subject.strip_prefix(":.").and_then(|rest| rest.split_once(':')).unwrap_or(("", subject))
@@ -84,7 +86,7 @@ impl Entry {
             .map(|name| self.value.get(name).filter(|it| !is_default(it)))
     }
 
-    /// The members of a setting's value. Only some registries repeat the subject in it.
+    /// The non-null JSON fields of a registry setting's record value. `subject` is excluded, because only some registries write it there.
     fn settings(&self) -> BTreeMap<&String, &Value> {
         self.value
             .as_object()
@@ -126,8 +128,8 @@ impl Registry {
         key.subject.take_if(|subject| subject.is_empty());
         let value = value.map(serde_json::from_slice).transpose()?.map(Value::Object);
         match (key.keytype.as_str(), value) {
-            // Records that delete a whole subject are applied here and not copied, because they would also delete the target's own
-            // versions.
+            // Apply subject deletions to the in-memory entries instead of copying the records, which would also delete schema versions
+            // registered only in the target.
             ("DELETE_SUBJECT", Some(value)) => {
                 let schema =
                     |version| Key { keytype: "SCHEMA".to_owned(), subject: key.subject.clone(), version };
@@ -140,7 +142,7 @@ impl Registry {
             }
             (_, value) => {
                 if !key.is_schema() && !key.is_setting() {
-                    // Other key types have members of their own.
+                    // Identify other record types by their raw key bytes, because their keys have fields that are not parsed.
                     key.subject = Some(String::from_utf8_lossy(key_bytes).into_owned());
                 }
                 let offset = self.entries.remove(&key).map_or(offset, |old| old.offset);
@@ -161,7 +163,7 @@ pub(super) struct SchemaMerge {
 }
 
 impl SchemaMerge {
-    /// Reads the new records of the source's and the target's topic, which have these ids.
+    /// Reads the new records of the schemas topic in the source and the target cluster, given their topic ids, and checks for conflicts.
     pub(super) async fn refresh(
         &mut self,
         clusters: &Clusters,
@@ -201,7 +203,7 @@ impl SchemaMerge {
                     own.id() != entry.id() || own.is_deleted() != entry.is_deleted()
                 }
                 Some(own) => own.settings() != entry.settings(),
-                // A setting of a whole context would also apply to the target's own subjects.
+                // Treat a new context-wide setting as a conflict if it would also apply to the target's own subjects.
                 None => {
                     key.is_setting() && subject.is_empty() && target.entries.keys().any(|it| key.covers(it))
                 }
@@ -240,7 +242,8 @@ impl SchemaMerge {
         })
     }
 
-    /// Appends the missing records unless there is a conflict. A schema that is registered meanwhile can also cause a `failure`.
+    /// Appends the source registry's records that the target's schemas topic lacks, unless the registries conflict. A concurrent schema
+    /// registration can also cause a conflict, reported in `failure`.
     pub(super) async fn merge(&mut self, clusters: &Clusters) -> Result<()> {
         let ids = [self.source.topic_id, self.target.topic_id];
         self.refresh(clusters, ids).await?;

@@ -1,6 +1,6 @@
 //! Copies the delivery states and counts of the records after a share group's start offsets.
 //!
-//! Only the share coordinator's own APIs have them, and those need CLUSTER_ACTION.
+//! Per-record delivery states are accessible only through ReadShareGroupState and WriteShareGroupState, which require CLUSTER_ACTION.
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::messages::find_coordinator_request::FindCoordinatorRequest;
@@ -16,9 +16,9 @@ use crate::partition_log::{
     PartitionLog, REQUEST_TIMEOUT, RETRY_INTERVAL, RETRY_TIMEOUT, check_code, no_data,
 };
 
-/// The key type of FindCoordinator.
+/// The FindCoordinator key type that selects a share coordinator.
 const SHARE_COORDINATOR: i8 = 2;
-/// A request with this epoch is not fenced, and fences no leader.
+/// The epoch −1 in a share state request, which skips epoch validation and does not fence the share partition's leader.
 const ANY_EPOCH: i32 = -1;
 /// The delivery states "acknowledged" and "archived".
 const FINISHED: [i8; 2] = [2, 4];
@@ -39,7 +39,8 @@ pub(super) async fn copy(group: &str, logs: [PartitionLog<'_>; 2], start_offset:
     }
 }
 
-/// Whether the user may read and write share state in the cluster of `log`. Any broker checks that first.
+/// Whether the user may read and write share group state in the cluster of `log`. The probe can go to any broker, because authorization
+/// is checked first.
 pub(super) async fn is_allowed(group: &str, log: PartitionLog<'_>) -> Result<bool> {
     let request = SharePartition { group, log }.read_request(ANY_EPOCH);
     match log.admin.call(&Target::Any, &request).await {
@@ -47,7 +48,7 @@ pub(super) async fn is_allowed(group: &str, log: PartitionLog<'_>) -> Result<boo
             Ok(!state_of(response).is_err_and(|error| error.is(ErrorCode::ClusterAuthorizationFailed)))
         }
         Err(error) if error.retriable() => Err(error),
-        // A hosted service may not offer the API.
+        // Treat any other permanent error as no access, because a hosted Kafka service may not offer the share state API.
         Err(_) => Ok(false),
     }
 }
@@ -91,7 +92,8 @@ impl SharePartition<'_> {
         }
         let finished = state_batches.iter().filter(|it| FINISHED.contains(&it.delivery_state));
         let finished: i64 = finished.map(|it| it.last_offset - it.first_offset + 1).sum();
-        // The read stores the current leader epoch. A leader discards state that is after the end offset of the stored epoch.
+        // Read the share state before writing it, which stores the current leader epoch. A leader discards state beyond the end offset of
+        // the stored epoch.
         let state_epoch = self.read(end.leader_epoch).await?.state_epoch;
         let partitions = vec![write::PartitionData {
             partition: name.partition.0,

@@ -1,4 +1,5 @@
-//! The switch-over. Groups are set before the topics are promoted, so a repeated run never moves a group of a promoted topic.
+//! The switch-over to the target cluster. Group offsets are set before the mirror topics are promoted, so a repeated run never changes a
+//! group's offsets in a promoted topic.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
@@ -54,7 +55,7 @@ fn refuse_if_any(heading: &str, causes: impl IntoIterator<Item = String>) -> Res
 const NOT_SWITCHED: &str = "The switch-over is not possible yet. No topic was promoted.";
 
 impl SwitchPlan {
-    /// Fails with the blockers, if there are any.
+    /// Fails if anything blocks the switch-over to the target cluster, and lists the reasons in the error.
     pub fn check(&self) -> Result<()> {
         refuse_if_any(NOT_SWITCHED, self.blockers.clone())
     }
@@ -104,7 +105,7 @@ impl Mirror<'_> {
         Ok(plan)
     }
 
-    /// A share group's start offsets that are before the end of their partitions.
+    /// The partitions in which a share group has unconsumed records in the source cluster, each with the group's start offset.
     fn share_backlog<'g>(&self, group: &'g MirroredGroup) -> Vec<(&'g TopicPartition, i64)> {
         let starts = group.source.offsets.iter().map(|(name, it)| (name, it.offset));
         starts
@@ -177,7 +178,8 @@ impl Mirror<'_> {
         blockers
     }
 
-    /// Carries out a plan. Returns what the target did not accept.
+    /// Executes a planned cutover from the source cluster to the mirror. Returns messages about the changes that the target cluster
+    /// rejected.
     pub async fn switch(
         &mut self,
         plan: &SwitchPlan,
@@ -191,7 +193,8 @@ impl Mirror<'_> {
             let topic = &self.topics[&name.topic];
             let was_promoted = topic.has_promotion_offsets();
             let is_doubtful = was_promoted || mirrored.checkpoint.is_none_or(|it| it.needs_verification);
-            // After a manual promotion, the target's own records can have the offsets of records that were not copied.
+            // Always compare the records of a manually promoted topic, because the target's own records may occupy the offsets of records
+            // that were never mirrored.
             if (topic.is_promoted && !was_promoted) || (topic.is_copying() && (verifies_all || is_doubtful)) {
                 self.compare_records(name, &mut comparison).await;
             }
@@ -211,7 +214,7 @@ impl Mirror<'_> {
             refuse_if_any(NOT_SWITCHED, schemas.failure.clone())?;
         }
         let mut omissions = Vec::from_iter(self.topics.values().flat_map(|it| &it.refused_settings).cloned());
-        // The plan has no notes on the copies that this run has created.
+        // Add the notes that are missing from the plan, which concern target topics that this run has created.
         omissions.extend(self.notes.difference(&plan.notes).cloned());
         let target = self.clusters.target.clone();
         omissions.extend(cluster_state::restore_group_settings(&target, &plan.state, None).await?);
@@ -223,7 +226,7 @@ impl Mirror<'_> {
 
         self.read_topics().await?;
         self.list_offsets().await;
-        // The ACLs are last, because they can deny this user the other steps.
+        // Restore the quotas and then, last of all, the ACLs, because the restored ACLs may deny this user the other steps.
         omissions.extend(cluster_state::restore_quotas(&target, &plan.state.quotas).await?);
         let acls = plan.state.acls.iter().cloned().map(AclBinding::from).collect();
         omissions.extend(cluster_state::restore_acls(&target, acls).await?);
@@ -237,7 +240,7 @@ impl Mirror<'_> {
     async fn drain(&mut self, lag: i64, observer: &mut dyn Observer) -> Result<()> {
         let runtime = self.clusters.runtime.clone();
         let mut deadline = runtime.now() + RETRY_TIMEOUT;
-        // Loading a checkpoint checks the source for a truncation.
+        // Force a reload of the checkpoints, which checks the source partitions for truncation.
         self.partitions.values_mut().for_each(|it| it.checkpoint = None);
         let status = self
             .run(|status| {

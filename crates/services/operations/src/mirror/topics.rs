@@ -24,14 +24,14 @@ pub(super) struct MirroredTopic {
     pub target_partition_count: usize,
     /// The topic's name and settings in the source cluster.
     pub saved: manifest::Topic,
-    /// The origins of the copy.
+    /// The ids of the topics from which the mirror topic was copied, as stored in its configuration.
     pub origins: TopicOrigins,
     pub is_promoted: bool,
-    /// Why the topic is stopped. It stays until either topic is replaced.
+    /// Why mirroring of this topic has stopped. The failure persists until the source or target topic is recreated.
     pub failure: Option<String>,
     pub refused_settings: Vec<String>,
     has_current_settings: bool,
-    /// The id of the target's topic with this name, if it has its own records.
+    /// The id of a conflicting topic in the target cluster: one with the same name that holds records that were not mirrored.
     occupied_id: Option<Uuid>,
 }
 
@@ -40,7 +40,7 @@ impl MirroredTopic {
         self.failure.is_none() && !self.is_promoted && !self.copy_id.is_zero()
     }
 
-    /// Whether a switch-over has promoted the copy, now or earlier. Only then are its end offsets at the promotion known.
+    /// Whether the mirror topic's end offsets at promotion are recorded, which is the case once any switch-over has promoted it.
     pub(super) fn has_promotion_offsets(&self) -> bool {
         self.origins.end_offset(self.source_id, 0).is_some()
     }
@@ -50,7 +50,7 @@ impl MirroredTopic {
     }
 }
 
-/// The settings are `None` if the user may not read them.
+/// A topic's description and its settings; the settings are `None` if the user may not read them.
 type Described = (TopicDescription, Option<TopicSettings>);
 
 /// The selected topics of a cluster, and the names of the others.
@@ -80,7 +80,7 @@ fn durability_notes(
     let mut differences = BTreeMap::<String, Vec<&str>>::new();
     for (name, (source, settings)) in sources {
         let Some((target, target_settings)) = targets.get(name) else { continue };
-        // A value of the topic itself is copied.
+        // Compare `min.insync.replicas` only if it is inherited from the brokers, because a topic-level value is copied.
         let inherited = settings.as_ref().filter(|it| !it.overridden.contains("min.insync.replicas"));
         let min_in_sync = inherited
             .map(TopicSettings::min_in_sync)
@@ -105,7 +105,7 @@ fn durability_notes(
 /// Checks why a cluster does not list `_schemas`. Fails if it exists, and returns a note if the user cannot find that out.
 async fn check_unlisted_schemas(admin: &Admin, cluster: &str) -> Result<Option<String>> {
     match admin.describe_topics(&[SCHEMAS_TOPIC.to_owned()]).await?.pop() {
-        // A protected topic, of which the user may see only the replicas and settings.
+        // No authorized operations means that `_schemas` is protected: the user may see only its replicas and settings.
         Some((_, Ok(topic))) if topic.authorized_operations == 0 => Err(Error::Refused(format!(
             "{SCHEMAS_TOPIC} is protected in the {cluster}, so an ACL on * does not cover it. \
              Give the user an ACL that names it, or leave it out with --set topics.exclude={SCHEMAS_TOPIC}."
@@ -131,7 +131,7 @@ impl Mirror<'_> {
         };
         let durability = durability_notes(&sources, &targets);
         self.topics.retain(|name, _| sources.contains_key(name));
-        // Remove the partitions now, so that none is left without an entry in `topics` if a request below fails.
+        // Drop the partitions of vanished source topics now, so that none is left without an entry in `topics` if a request below fails.
         self.partitions.retain(|name, _| sources.contains_key(&name.topic));
         let mut schema_topic_ids = None;
         for (name, source) in sources {
@@ -241,7 +241,7 @@ impl Mirror<'_> {
         Ok(topic)
     }
 
-    /// Gives each topic a copy with its partitions and settings.
+    /// Ensures that each mirrored topic exists in the target cluster, with the source topic's partitions and settings.
     pub(super) async fn update_topics(&mut self) -> Result<()> {
         self.read_topics().await?;
         self.create_copies().await?;
@@ -305,7 +305,7 @@ impl Mirror<'_> {
         } else if topic.target_partition_count < topic.partition_count {
             let more = NewPartitions { topic: name.to_owned(), total, assignments: None };
             let mut outcomes = target.create_partitions(vec![more], false).await?;
-            // The broker that described the topic may not have known the partitions yet.
+            // Ignore INVALID_PARTITIONS: the partitions may already exist, if the topic was described by a broker with stale metadata.
             outcomes
                 .retain(|(_, it)| !it.as_ref().is_err_and(|error| error.is(ErrorCode::InvalidPartitions)));
             all(outcomes)?;

@@ -24,7 +24,8 @@ pub struct Comparison {
 }
 
 impl Mirror<'_> {
-    /// Compares all that the copies have. Unless `allows_lag`, they must also end where the source ends.
+    /// Compares all mirrored records with the source cluster. Unless `allows_lag`, each target partition must also have the source's end
+    /// offset.
     pub async fn verify(&mut self, allows_lag: bool) -> Result<Comparison> {
         self.read_topics().await?;
         self.list_offsets().await;
@@ -91,7 +92,8 @@ async fn digests(logs: [PartitionLog<'_>; 2], end: i64, is_compacted: bool) -> R
     Ok(try_join(logs[0].digest(start..end), logs[1].digest(start..end)).await?.into())
 }
 
-/// The clusters compact at different times, so only the last record of a key is comparable, and only if neither has a later one.
+/// Checksums each key's last record in both clusters, excluding keys that have later records. Only these are comparable, because the
+/// clusters compact at different times.
 async fn latest_values(logs: [PartitionLog<'_>; 2], offsets: Range<i64>) -> Result<[Digest; 2]> {
     let hasher = RandomState::new();
     let mut by_key = HashMap::<u64, [Option<u64>; 2]>::new();

@@ -1,4 +1,5 @@
-//! The descriptions of types, sources and queries in entities. ksqlDB lacks `typeText`, `lag`, `skippedRecords`, `guarantee` and `createdBy`.
+//! The JSON descriptions of types, streams, tables and queries in ksqlDB REST responses. `typeText`, `lag`, `skippedRecords`, `guarantee`
+//! and `createdBy` are Headwater additions.
 
 use std::collections::BTreeMap;
 
@@ -79,7 +80,7 @@ impl From<&Column> for FieldInfo {
     }
 }
 
-/// A type of CREATE TYPE.
+/// The description of a custom type that was defined with CREATE TYPE.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct CustomType {
@@ -138,7 +139,7 @@ pub(crate) struct QuerySummary {
     pub sinks: Vec<String>,
     pub sink_kafka_topics: Vec<String>,
     pub skipped_records: Option<u64>,
-    /// Absent for a transient query, and null if unknown.
+    /// The query's consumer lag. The JSON field is omitted for a transient query, and is null if the lag is unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lag: Option<Option<i64>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -152,7 +153,7 @@ pub(crate) struct QueryDescription {
     pub statement_text: String,
     pub query_type: &'static str,
     pub execution_plan: String,
-    /// Absent for a transient query, and null without a window.
+    /// The query's window type. The JSON field is omitted for a transient query, and is null for a persistent query without a window.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub window_type: Option<Option<&'static str>>,
     pub fields: Vec<FieldInfo>,
@@ -163,7 +164,7 @@ pub(crate) struct QueryDescription {
     pub ksql_host_query_status: BTreeMap<String, &'static str>,
     pub query_errors: Vec<QueryError>,
     pub tasks_metadata: EmptyList,
-    /// Absent for a statement that is only explained.
+    /// The query's runtime status; absent when EXPLAIN describes a statement that is not running.
     #[serde(flatten)]
     pub status: Option<QueryStatus>,
 }

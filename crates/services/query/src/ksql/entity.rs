@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::description::{CustomType, QueryDescription, QuerySummary, SourceDescription, SourceSummary};
 use super::{CommandStatus, EmptyList};
 
-/// An entity with the fields that all entities share.
+/// The result of one statement in a ksqlDB REST response: its entity, statement text and warnings.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct StatementResult {
@@ -193,7 +193,7 @@ pub(crate) struct PluginSummary {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ConnectorDescription {
     pub connector_class: String,
-    /// Connect's response, unchanged.
+    /// The connector's status, exactly as Kafka Connect returned it.
     pub status: Value,
     #[serde(skip)]
     pub parsed_status: ConnectorStatus<BasicRunStatus>,

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 pub(crate) const V1_JSON: &str = "application/vnd.ksql.v1+json";
 pub(crate) const DELIMITED: &str = "application/vnd.ksqlapi.delimited.v1";
-/// The status of every command, because only those that succeed are stored.
+/// The status reported for every stored command, because failed commands are never stored.
 pub(crate) const SUCCESS: &str = "SUCCESS";
 
 /// A list that ksqlDB's clients expect, and that is always empty here.
@@ -112,7 +112,7 @@ pub(crate) struct CommandStatuses {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct CommandStatus {
     pub message: String,
-    /// Present only in a statement's result, where it is null for a command without a query.
+    /// The id of the command's query. The field appears only in a statement's response, and is null there if the command has no query.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub query_id: Option<Option<String>>,
     pub status: &'static str,
@@ -125,7 +125,7 @@ pub(crate) struct CloseQuery {
     pub query_id: String,
 }
 
-/// The first object of the request of `/inserts-stream`.
+/// The first JSON object in an `/inserts-stream` request body, which names the target of the inserts.
 #[derive(Deserialize)]
 pub(crate) struct InsertArguments {
     pub target: String,

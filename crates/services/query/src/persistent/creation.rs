@@ -1,4 +1,4 @@
-//! What a new persistent query records about the cluster, and its guarantee.
+//! Determines the cluster facts and the processing guarantee that are stored with a new persistent query.
 
 use std::time::Duration;
 
@@ -13,10 +13,11 @@ use crate::server::Server;
 
 const GUARANTEE: &str = "ksql.streams.processing.guarantee";
 const EXACTLY_ONCE: &str = "exactly_once_v2";
-/// A cluster with fewer brokers than `transaction.state.log.replication.factor` never gets a coordinator.
+/// The timeout for checking that transactions are available. A cluster with fewer brokers than `transaction.state.log.replication.factor`
+/// never gets a transaction coordinator.
 const TRANSACTION_CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The query's property, or else the server's setting, or else what was chosen when the query was created.
+/// A query's processing guarantee: from its own property, else from the server's setting, else the one chosen at its creation.
 pub(crate) fn guarantee(server: &Server, query: &PersistentQuery) -> &'static str {
     if explicit_exactly_once(server, query).unwrap_or(query.exactly_once) {
         EXACTLY_ONCE
@@ -31,7 +32,7 @@ fn explicit_exactly_once(server: &Server, query: &PersistentQuery) -> Option<boo
         .map(|it| it == EXACTLY_ONCE)
 }
 
-/// Fills in what the planner does not know. The query's topics must exist.
+/// Adds information from the cluster, which the planner lacks, to a new persistent query. The query's topics must exist.
 pub(crate) async fn complete(
     server: &Server,
     application: &str,
@@ -62,7 +63,8 @@ pub(crate) async fn complete(
     Ok(())
 }
 
-/// The retention of a windowed table's topic, if the query's store keeps windows for less time and its statement did not choose that.
+/// The retention of a windowed table's sink topic, if it exceeds the window retention of the query's state store. `None` if the statement
+/// set the window retention explicitly.
 pub(crate) async fn longer_topic_retention_ms(
     server: &Server,
     query: &PersistentQuery,

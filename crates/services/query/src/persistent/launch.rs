@@ -19,20 +19,20 @@ use crate::unusable::{Policy, dead_letter_topic};
 const CLOSE_TIMEOUT_MS: u64 = 8_000;
 /// `max.message.bytes` of internal topics, whose records can have a joined row and the source record for a dead letter.
 const INTERNAL_TOPIC_BYTES: usize = 8 << 20;
-/// The headers of a batch and of its only record.
+/// The bytes subtracted from a size limit to allow for the batch header and the framing of a single record.
 const RECORD_OVERHEAD_BYTES: usize = 128;
 const BATCH_BYTES: usize = 128 << 10;
-/// Kafka's defaults, for a principal that may not describe a topic's settings.
+/// Kafka's default `max.message.bytes`, assumed if the principal may not describe a topic's configuration.
 const DEFAULT_MESSAGE_BYTES: usize = 1_048_588;
 const DEFAULT_AHEAD_MS: i64 = 3_600_000;
 /// The default watermark idle timeout for queries that use watermarks only to expire state. A longer timeout there delays no results.
 const RETENTION_IDLE_TIMEOUT_MS: u64 = 60_000;
 const TRANSACTION_MARGIN_MS: usize = 10_000;
 
-/// Why an instance does not run.
+/// Why a persistent query is not running on this server.
 pub(super) struct QueryError {
     pub message: String,
-    /// Whether a restart would fail in the same way, after writing the same results again.
+    /// Whether restarting the query would only repeat its output and then fail with the same error.
     pub is_permanent: bool,
 }
 
@@ -98,7 +98,7 @@ async fn write_limits(
     };
     let request_bytes = number(properties, "producer.max.request.size").unwrap_or(INTERNAL_TOPIC_BYTES);
     let usable = |topic_bytes: usize| topic_bytes.min(request_bytes).saturating_sub(RECORD_OVERHEAD_BYTES);
-    // The internal topics of plan format 1 have the broker's defaults.
+    // Queries of plan format 1, which use no watermarks, have internal topics with the broker's default limits.
     let has_own_limits = query.plan.uses_watermarks();
     let takes_any_time =
         has_own_limits && (query.plan.sink.is_none() || config("message.timestamp.type") == "LogAppendTime");
@@ -134,7 +134,7 @@ fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimit
     set("consumer.isolation.level", &"read_committed");
     set("close.timeout.ms", &CLOSE_TIMEOUT_MS);
     for (name, value) in properties {
-        // The start offsets were committed when the query was created.
+        // Do not pass `auto.offset.reset` on, because the start offsets were committed when the query was created.
         if let Some(name) = name.strip_prefix(STREAMS).filter(|_| name != OFFSET_RESET) {
             set(name, value);
         }
@@ -175,8 +175,8 @@ pub(super) async fn start(
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),
         );
     let policy = Policy::of(&properties);
-    // A key in the wrong partition would make all its later results wrong. Queries of plan format 1 keep their old behavior: they
-    // report it and continue.
+    // Fail on a key in the wrong partition unless the policy is to skip, because all later results for that key would be wrong. Queries
+    // of plan format 1 only report it, as they always have.
     let fails_if_misplaced = query.plan.uses_watermarks() && !matches!(policy, Policy::Skip);
     let pool = server.pool().await?.clone();
     let server = Arc::clone(server);

@@ -1,4 +1,5 @@
-//! The committed offsets of persistent queries: the first ones, the check that they still exist, and their renewal.
+//! Commits the initial offsets of persistent queries, checks that their committed offsets still exist, and renews them before they
+//! expire.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -52,7 +53,8 @@ pub(crate) async fn commit_start_offsets(
     Ok(admin.alter_group_offsets(&server.name(application), offsets).await?)
 }
 
-/// A partition that has lost its committed offset, if there is one. A recreated topic has lost them too, and gets the offset 0.
+/// Finds an input partition whose committed offset the query has lost. A recreated topic has no offsets either, but is restarted at
+/// offset 0 instead.
 pub(super) async fn find_lost(
     server: &Server,
     application: &str,
@@ -62,7 +64,8 @@ pub(super) async fn find_lost(
     let committed = committed(server, application).await?;
     for source in query.plan.sources() {
         let Some(original) = query.topics.get(&source.topic) else {
-            // Plan format 1 has no topic ids, so it cannot tell lost offsets from a recreated topic. The library checks a query with state.
+            // Only report missing offsets for plan format 1, which has no topic ids to distinguish lost offsets from a recreated topic.
+            // The Streams library checks stateful queries itself.
             if !query.plan.is_stateful()
                 && committed.is_empty()
                 && ranges(&admin, &source.topic).await?.iter().any(|it| it.start < it.end)
@@ -80,7 +83,8 @@ pub(super) async fn find_lost(
         if admin.describe_topic(&source.topic).await?.id.to_string() == original.id {
             return Ok(missing.pop());
         }
-        // The plan has only the topic's first id, so these offsets may also have been lost after an earlier recreation.
+        // Report the missing offsets although the topic was recreated: the plan has only the original topic id, so they may also have
+        // been lost after an earlier recreation.
         report_missing_offsets(server, query, &source.topic);
         admin
             .alter_group_offsets(
@@ -103,9 +107,9 @@ fn report_missing_offsets(server: &Server, query: &PersistentQuery, topic: &str)
     );
 }
 
-/// What a query has committed on all servers.
+/// A persistent query's lag and count of skipped records across all servers, derived from its committed offsets.
 pub(crate) struct Progress {
-    /// The offsets of its source and repartition topics after the committed ones.
+    /// The query's consumer lag, summed over its source and repartition topics.
     pub lag: i64,
     pub skipped_records: u64,
 }
@@ -117,7 +121,8 @@ pub(crate) async fn progress(
 ) -> Result<Progress> {
     let admin = server.context.clients().admin()?;
     let committed = committed(server, application).await?;
-    // The plan does not name the repartition topics, but each task commits its offsets when it starts.
+    // Find the repartition topics, which the plan does not name, from the committed offsets. Each task commits its offsets when it
+    // starts.
     let mut topics: BTreeSet<&str> = committed.keys().map(|it| it.topic.as_str()).collect();
     topics.extend(query.plan.sources().into_iter().map(|it| it.topic.as_str()));
     let mut lag = 0;
@@ -162,8 +167,8 @@ pub(crate) async fn keep(
     Ok(())
 }
 
-/// The group has to be empty before its offsets are read, or a leaving member's last commit could be overwritten. The broker
-/// refuses the commit if a member has joined since.
+/// Recommits an empty group's offsets so that they do not expire. It must be empty before they are read, or a leaving member's last
+/// commit could be overwritten. The broker rejects the commit if a member has joined since.
 async fn renew(server: &Server, application: &str) -> Result<()> {
     let admin = server.context.clients().admin()?;
     let group = server.name(application);

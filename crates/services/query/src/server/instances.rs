@@ -13,7 +13,8 @@ use headwater_streams::topology::{Cause, UnusableRecord};
 
 use crate::mutex::lock;
 
-/// The committed count never decreases, so skipped records are a problem only for this long after it has grown.
+/// How long a query's skipped records are reported as a problem after their committed count last grew. The count never decreases, so the
+/// warning would otherwise never clear.
 const SKIP_WARNING_TIME: Duration = Duration::from_secs(3_600);
 
 /// The last records that a query could not use, and whether it still skips records.
@@ -21,11 +22,11 @@ const SKIP_WARNING_TIME: Duration = Duration::from_secs(3_600);
 pub(crate) struct BadRecordHistory {
     pub failed: Option<RecordLocation>,
     pub skipped: Option<RecordLocation>,
-    /// The count of skipped records on all servers, and when this server first saw that value.
+    /// The committed total of bad records that the query has skipped on all servers, and when this server first observed that total.
     committed: Option<(u64, Instant)>,
 }
 
-/// A query on this server.
+/// The runtime state of one persistent query on this server: its streams application, table store, last error and bad record counts.
 #[derive(Clone, Default)]
 pub(crate) struct Instance {
     pub running: Option<Arc<Running>>,
@@ -36,7 +37,8 @@ pub(crate) struct Instance {
     pub bad_records: BadRecordHistory,
 }
 
-/// The instances by their application, from before their start until they have stopped.
+/// The Streams instances of this server's persistent queries, by application id. An entry exists from before the instance starts until it
+/// has stopped.
 #[derive(Default)]
 pub(crate) struct Instances(Mutex<BTreeMap<String, Instance>>);
 
@@ -96,7 +98,7 @@ impl Instances {
         decision: ControlFlow<()>,
     ) {
         let record = &unusable.record;
-        // The result of a closed window has no source record.
+        // Omit the location if there is no source record, as for the result of a closed window.
         let location = (!record.topic.is_empty())
             .then(|| RecordLocation::new(&record.topic, record.partition, record.offset));
         if let Some(instance) = lock(&self.0).get_mut(application) {

@@ -43,7 +43,7 @@ pub(crate) struct Server {
     pub lookups: Lookups,
 }
 
-/// How lookups of keys were served.
+/// Counts key lookups by how they were served: locally, by forwarding to another instance, or by a scan.
 #[derive(Default)]
 pub(crate) struct Lookups {
     pub local: AtomicU64,
@@ -89,12 +89,12 @@ impl Server {
         server
     }
 
-    /// The name of a topic or group of this service id.
+    /// The name of one of the SQL service's internal topics or groups: `_headwater-sql-SERVICE_ID-SUFFIX`.
     pub(crate) fn name(&self, suffix: &str) -> String {
         format!("_headwater-sql-{}-{suffix}", self.service_id)
     }
 
-    /// The first call reads the catalog and starts its queries.
+    /// Returns the catalog log. The first call reads the catalog topic and starts the persistent queries.
     pub(crate) async fn catalog(self: &Arc<Self>) -> Result<&CatalogLog> {
         let open = async {
             let log = CatalogLog::open(&self.context, &self.name("catalog")).await?;
@@ -149,7 +149,8 @@ pub(crate) struct Call {
     pub caller: Caller,
     /// The caller's credentials, if the host has checked them.
     pub authorization: Option<HeaderValue>,
-    /// A missing permission that the planner met. It reports errors only as text.
+    /// The message of an authorization failure during planning. It is kept here so that the response can be a 403, because the planner
+    /// returns errors only as text.
     denial: Mutex<Option<String>>,
     is_read_only: bool,
     producer: OnceCell<SharedProducer>,
@@ -176,7 +177,7 @@ impl FromRequestParts<Arc<Server>> for Call {
 }
 
 impl Call {
-    /// The catalog, with what any server has acknowledged if the brokers respond.
+    /// The SQL catalog. If the brokers are reachable, it is first refreshed to include every command that any server has acknowledged.
     pub(crate) async fn state(&self) -> Result<Arc<State>> {
         Ok(self.server.catalog().await?.refreshed().await)
     }
@@ -190,7 +191,7 @@ impl Call {
         Ok(self.producer.get_or_try_init(|| std::future::ready(builder.build())).await?)
     }
 
-    /// Notes a missing permission for [`Call::explain`].
+    /// Records an authorization failure, so that [`Call::explain`] reports the resulting planner error as 403. Returns the message.
     pub(crate) fn deny(&self, message: String) -> String {
         lock(&self.denial).insert(message).clone()
     }
@@ -219,7 +220,7 @@ impl Call {
         Ok(self.caller.require(operation, Resource::Topic(topic)).await?)
     }
 
-    /// The topics of the catalog that the caller may describe. Listings leave out what uses other topics.
+    /// The catalog's topics that the caller may describe. Listings omit the objects that use any other topic.
     pub(crate) async fn visible_topics(&self, state: &State) -> Result<BTreeSet<String>> {
         let mut topics: Vec<&str> = state.catalog.sources().map(|source| source.topic.as_str()).collect();
         topics.push(&self.server.processing_log.topic);

@@ -25,13 +25,13 @@ pub(super) fn open(names: Names, history: Option<&Path>) -> rustyline::Result<Ed
     let mut editor = Editor::with_history(config.clone(), FileHistory::with_config(&config))?;
     editor.set_helper(Some(SqlHelper { names }));
     if let Some(file) = history {
-        // The file is missing at the first start.
+        // Ignore errors, because the history file does not exist at the first start.
         let _ = editor.load_history(file);
     }
     Ok(editor)
 }
 
-/// A connector's configuration has passwords, so it stays out of the history. The shell also works without a history file.
+/// Adds a statement to the shell's history, except CREATE CONNECTOR, which can contain passwords. Errors of the history file are ignored.
 pub(super) fn remember(editor: &mut Editor, text: &str, history: Option<&Path>) {
     let upper = text.to_uppercase();
     if !(upper.contains("CONNECTOR") && upper.contains("CREATE")) {
@@ -90,7 +90,7 @@ fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>
     {
         "PRINT" => names.topics.iter().collect(),
         "FROM" | "JOIN" | "INTO" | "DESCRIBE" => {
-            // A stream or table hides the topic of its name.
+            // Do not suggest a topic that is shadowed by a stream or table of the same name.
             let is_hidden =
                 |topic: &&String| names.sources.iter().any(|it| it.name.eq_ignore_ascii_case(topic));
             sources.chain(names.topics.iter().filter(|topic| !is_hidden(topic))).collect()
@@ -111,7 +111,7 @@ fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>
             name.trim_start_matches('`').to_uppercase().starts_with(&start)
                 && !name.contains(char::is_control)
         })
-        // A name without quotes and without lower-case letters means the same in any case.
+        // Complete in lower case to match the user's input if the name is unquoted and all upper case, and so is case-insensitive.
         .map(|name| {
             if is_lower && !name.contains(|it: char| it == '`' || it.is_lowercase()) {
                 name.to_lowercase()

@@ -147,7 +147,7 @@ impl Session<'_> {
         }
     }
 
-    /// Ctrl-C closes the connection, which ends the running statement on the server.
+    /// Runs a SQL script and prints its results. Ctrl-C closes the connection, which cancels the running statement on the server.
     async fn execute(&mut self, script: &str) -> Outcome {
         let mut output = Output::new(self.shell.format, (self.shell.columns)());
         let outcome = tokio::select! {

@@ -9,7 +9,7 @@ use crate::api::ColumnInfo;
 
 /// How many rows decide the widths of a table.
 const LAYOUT_ROWS: usize = 1_000;
-/// Later rows of a live result are unknown, so its columns have room to spare.
+/// The minimum column width for a streaming query result. It leaves room for later rows, whose widths are unknown.
 const LIVE_WIDTH: usize = 13;
 
 /// How results are printed.
@@ -27,7 +27,7 @@ pub(super) struct Output {
     out: BufWriter<Stdout>,
     columns: Vec<ColumnInfo>,
     is_live: bool,
-    /// The header and the rows of a table that has no layout yet.
+    /// The header and first rows of a result table, buffered until there are enough to choose the column widths.
     waiting: Vec<Vec<String>>,
     layout: Option<Layout>,
     rows: u64,
@@ -40,7 +40,7 @@ fn text_of(cell: &RawValue) -> Option<String> {
     (cell.get() != "null").then(|| serde_json::from_str(cell.get()).unwrap_or_else(|_| cell.get().to_owned()))
 }
 
-/// As in PostgreSQL, NULL is an empty field and an empty string is `""`.
+/// Formats a CSV row. As in PostgreSQL, NULL is an empty field and an empty string is `""`.
 fn csv_line(cells: impl Iterator<Item = Option<String>>) -> String {
     let field = |text: String| match text.is_empty() || text.contains([',', '"', '\r', '\n']) {
         true => format!("\"{}\"", text.replace('"', "\"\"")),
@@ -118,7 +118,7 @@ impl Output {
                 self.out.write_all(layout.lines(&cells).as_bytes())
             }
         }?;
-        // A steady trickle of rows never leaves the pause after which the caller flushes.
+        // Flush each row of a live result: the caller flushes only after a pause, which a steady stream of rows never has.
         if self.is_live { self.out.flush() } else { Ok(()) }
     }
 

@@ -6,7 +6,7 @@ const GAP: &str = "  ";
 /// Columns are not narrowed below this to fit the terminal.
 const MIN_WIDTH: usize = 6;
 
-/// Records are untrusted, so no control character reaches the terminal.
+/// Escapes control characters, so that untrusted record data cannot manipulate the terminal.
 pub(super) fn printable(text: &str) -> String {
     let is_hidden =
         |it: char| it.is_control() || matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');

@@ -20,7 +20,7 @@ pub(super) fn record<T>(caller: &Caller, statement: &Statement, outcome: &Result
     caller.audit(event.detail(denial.map_or("", |failure| &failure.message)));
 }
 
-/// The action and the resource. Connect records the changes of connectors.
+/// The audit action and resource of a statement that changes the catalog. Connector changes are audited by Connect.
 fn change(statement: &Statement) -> Option<(&'static str, String)> {
     let source = |kind: &SourceKind, name: &Name| {
         format!("{} {}", if *kind == SourceKind::Table { "TABLE" } else { "STREAM" }, name.text)

@@ -23,7 +23,7 @@ use crate::server::{Call, path_segment};
 use crate::unusable::dead_letter_topic;
 use crate::{cleanup, offsets, persistent, processing_log};
 
-/// How often a statement is planned while commands of other servers come first.
+/// The maximum number of attempts to plan a statement when other servers keep writing to the catalog topic first.
 const MAX_ATTEMPTS: usize = 20;
 /// How long a statement waits for the other servers to stop a query, or for the brokers to know a new topic.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -47,7 +47,7 @@ fn command_id(statement: &Statement) -> String {
     }
 }
 
-/// The queries of `catalog` that `other` lacks or has in another form.
+/// The persistent queries in `catalog` that are missing from `other` or differ there.
 fn differing<'a>(catalog: &'a Catalog, other: &Catalog) -> Vec<&'a PersistentQuery> {
     catalog.queries().filter(|query| other.query(&query.id) != Some(query)).collect()
 }
@@ -59,7 +59,7 @@ async fn await_topic(admin: &SharedAdmin, topic: &str) {
     }
 }
 
-/// The topic has to exist, so that the services' principal creates none for a user.
+/// Validates a query's dead-letter topic. It must already exist, so that a user cannot create topics through the services' principal.
 async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result<()> {
     let Some(topic) = dead_letter_topic(&query.properties) else { return Ok(()) };
     if query.plan.sources().into_iter().chain(&query.plan.sink).any(|source| source.topic == topic) {
@@ -107,7 +107,7 @@ impl Execution<'_> {
                 command: serde_json::value::to_raw_value(&prepared.command)
                     .map_err(|error| Failure::statement(error.to_string()))?,
             };
-            // Every server must be able to deserialize the stored command.
+            // Check that the command can be deserialized before storing it, because every server has to replay it.
             serde_json::from_str::<headwater_sql::Command>(entry.command.get()).map_err(|error| {
                 Failure::statement(format!("The statement's plan cannot be stored: {error}"))
             })?;
@@ -129,7 +129,7 @@ impl Execution<'_> {
         Err(Failure::unavailable("Other servers keep changing the catalog. Try again."))
     }
 
-    /// The topic does not exist before its first entry, but a persistent query needs it.
+    /// Creates the processing log topic if a new persistent query reads it. Otherwise the topic would not exist until its first entry.
     async fn create_processing_log_if_read(&self, state: &State) -> Result<()> {
         let (Statement::Create(_) | Statement::InsertSelect { .. }) = self.statement else { return Ok(()) };
         if state.catalog.source(PROCESSING_LOG).is_some()
@@ -151,7 +151,7 @@ impl Execution<'_> {
     async fn authorize(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         let mut needed: Vec<(AclOperation, &str)> = Vec::new();
         needed.extend(prepared.delete_topic.as_deref().map(|topic| (AclOperation::Delete, topic)));
-        // RESUME and OR REPLACE restart a failed query even if they leave the catalog unchanged.
+        // Also authorize the failed queries that RESUME or OR REPLACE restarts, even if the catalog stays unchanged.
         let restarted = after.queries().filter(|query| match &prepared.command.change {
             Change::SetPaused(Some(id), false) => *id == query.id,
             Change::SetPaused(None, false) => {
@@ -235,9 +235,9 @@ impl Execution<'_> {
         Ok(())
     }
 
-    /// Also deletes the topic's subjects, so that a new stream of this name may have other columns.
+    /// Deletes a dropped stream's or table's topic and its registry subjects, so that a new stream of this name can have other columns.
     async fn delete_topic(&self, topic: &str, state: &State, after: &Catalog) -> Result<()> {
-        // A query that still ran could make the broker create the topic again.
+        // Wait for the terminated queries to stop, because a running one could auto-create the deleted topic again.
         let deadline = Instant::now() + SETTLE_TIMEOUT;
         for query in differing(&state.catalog, after) {
             while !cleanup::delete_group(&self.call.server, &state.application(&query.id)).await?

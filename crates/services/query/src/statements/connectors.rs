@@ -36,7 +36,8 @@ async fn request(call: &Call, method: Method, path: &str, body: Option<Value>) -
     }
 }
 
-/// A resource with connectors' settings, which need more rights than their statuses. It is null for a caller without them.
+/// Gets a Connect REST resource that contains connector settings. Returns null on HTTP 403, because settings need more permissions than
+/// statuses.
 async fn settings(call: &Call, path: &str) -> Result<Value> {
     match request(call, Method::GET, path, None).await {
         Err(failure) if failure.status() == StatusCode::FORBIDDEN => Ok(Value::Null),
@@ -75,10 +76,10 @@ pub(super) async fn create(
         config: config.iter().cloned().collect(),
         initial_state: Value::Null,
     };
-    // Connect trims the name.
+    // Trim the connector name for lookups, because Connect stores it trimmed.
     let stored_name = name.trim();
     match request(call, Method::POST, "/connectors", Some(to_sorted(&connector))).await {
-        // A worker also responds with 409 during a rebalance.
+        // For IF NOT EXISTS, confirm that the connector exists, because a worker also responds with 409 during a rebalance.
         Err(failure)
             if if_not_exists
                 && failure.status() == StatusCode::CONFLICT
@@ -129,7 +130,7 @@ pub(super) async fn plugins(call: &Call) -> Result<Entity> {
 pub(super) async fn describe(call: &Call, name: &str) -> Result<Entity> {
     let status = request(call, Method::GET, &path(name, "/status"), None).await?;
     let info = settings(call, &path(name, "")).await?;
-    // A worker can have topic tracking turned off.
+    // Treat an error as an empty topic list, because the Connect worker may have topic tracking disabled.
     let topics = request(call, Method::GET, &path(name, "/topics"), None).await.unwrap_or_default();
     let active: ActiveTopics<Vec<String>> = topics.get(name).and_then(from_object).unwrap_or_default();
     Ok(Entity::ConnectorDescription(Box::new(ConnectorDescription {

@@ -367,7 +367,7 @@ pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result
     Ok(Entity::QueryDescription { query_description: Box::new(description) })
 }
 
-/// A name as a statement has to spell it. Names without quotes are taken in upper case, but those of topics as they are.
+/// Formats a name for use in SQL, adding backticks if needed. Unquoted names are converted to upper case, except topic names.
 fn spelled(name: &str, is_topic: bool) -> String {
     let is_letter = |it: char| it == '_' || it.is_ascii_uppercase() || is_topic && it.is_ascii_lowercase();
     let is_plain = name.starts_with(is_letter) && name.chars().all(|it| is_letter(it) || it.is_ascii_digit());

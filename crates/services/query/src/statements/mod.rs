@@ -1,4 +1,4 @@
-//! Runs one statement. Its result is a query, or an entity: the JSON that ksqlDB's `/ksql` returns for it.
+//! Executes one SQL statement. The result is either a query or the JSON object that ksqlDB's `/ksql` endpoint returns for the statement.
 
 mod assert;
 mod audit;
@@ -78,7 +78,7 @@ pub(crate) enum Accepted {
 
 pub(crate) enum Executed<E = Entity> {
     Entity(E),
-    /// A statement for which ksqlDB has no entity.
+    /// The statement adds nothing to the REST response, as in ksqlDB.
     Nothing,
     Query(Box<Query>),
 }
@@ -143,7 +143,8 @@ pub(crate) async fn execute(
     }))
 }
 
-/// Clients log a statement's text, so it omits a connector's settings, which have passwords.
+/// A statement's text for the response, without the settings of CREATE CONNECTOR, because they contain passwords and clients log the
+/// text.
 fn redacted_text(statement: &Statement, text: &str) -> String {
     let Statement::CreateConnector { name, is_source, .. } = statement else { return text.to_owned() };
     format!("CREATE {} CONNECTOR `{}` WITH (…);", if *is_source { "SOURCE" } else { "SINK" }, name.text)

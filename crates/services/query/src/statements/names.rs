@@ -1,7 +1,7 @@
-//! Authorization of names, which all users share.
+//! Authorizes the use of stream and table names, which form one namespace for all users.
 //!
-//! A statement resolves a name to a stream or table first, and only then to a topic, in any case. So the owner of a name decides
-//! which rows other users read under it, and where their inserts go.
+//! A statement resolves a name to a stream or table first, and only then to a topic, ignoring case. So the user who creates a stream or
+//! table controls which rows other users read under its name, and where their inserts go.
 
 use axum::http::StatusCode;
 use headwater_host::{AclOperation, Clients, Resource};
@@ -14,7 +14,8 @@ use crate::failure::{Failure, Result};
 use crate::properties;
 use crate::server::Call;
 
-/// The topics that the name of a stream or table hides, among those that `clients` can list.
+/// The topics that a stream or table shadows in SQL: those with the same name, ignoring case, other than its own topic. Covers only
+/// topics that `clients` can list.
 async fn hidden_topics(clients: &Clients, source: &Source) -> Result<Vec<String>> {
     let names = clients.admin()?.list_topics().await?.into_iter().map(|topic| topic.name);
     Ok(names.filter(|name| name.eq_ignore_ascii_case(&source.name) && *name != source.topic).collect())
@@ -22,7 +23,7 @@ async fn hidden_topics(clients: &Clients, source: &Source) -> Result<Vec<String>
 
 /// The statement that created a stream or table. It is empty if it reads a topic that the caller may not describe.
 pub(super) async fn visible_statement<'a>(call: &Call, state: &State, source: &'a Source) -> Result<&'a str> {
-    // The processing log is not in the catalog, and has neither an owner nor a statement.
+    // Return an empty statement for the processing log, which is not in the catalog and has no owner.
     let Some(ownership) = state.owners.sources.get(&source.name) else { return Ok("") };
     let topics: Vec<&str> = ownership.read_topics.iter().map(String::as_str).collect();
     let allowed = call.caller.may_on_topics(AclOperation::Describe, &topics).await?;
@@ -30,7 +31,7 @@ pub(super) async fn visible_statement<'a>(call: &Call, state: &State, source: &'
 }
 
 impl Execution<'_> {
-    /// Authorizes what a command does to a name. Returns the topics that the name may hide; `None` for any topic.
+    /// Authorizes a command's change to a catalog name. Returns the topics that the name may shadow; `None` for any topic.
     pub(super) async fn authorize_name(
         &self,
         state: &State,
@@ -94,7 +95,8 @@ impl Execution<'_> {
         )))
     }
 
-    /// IF NOT EXISTS must not let a script continue with an object other than the one that it defines.
+    /// Fails CREATE … IF NOT EXISTS if the existing object differs from the statement's, so that a script cannot continue with the wrong
+    /// one.
     pub(super) fn require_same_definition(&self, state: &State) -> Result<()> {
         match self.statement {
             Statement::Create(create)

@@ -1,4 +1,5 @@
-//! An entity as messages and tables, which is all that the shell and the console have to show.
+//! Renders a statement's result (a ksqlDB entity) as messages and tables, so that the SQL shell and the console need to display only
+//! those.
 
 use serde_json::Value;
 

@@ -28,7 +28,8 @@ impl ParallelDecoder {
         ParallelDecoder { decoder, jobs: VecDeque::new(), threads: cores().min(MAX_THREADS) }
     }
 
-    /// Whether [`ParallelDecoder::pop`] has to be called before more records are added, or would not wait.
+    /// Whether to call [`ParallelDecoder::pop`] before adding more records: all decoder threads are in use, or the oldest job has
+    /// finished.
     pub(super) fn is_due(&self) -> bool {
         self.jobs.len() >= self.threads || self.jobs.front().is_some_and(Job::is_finished)
     }
@@ -37,7 +38,7 @@ impl ParallelDecoder {
         self.jobs.extend(self.spawn(records));
     }
 
-    /// The oldest records; `None` if all have been taken.
+    /// Waits for the oldest decoding job and returns its decoded records; `None` if no job remains.
     pub(super) async fn pop(&mut self) -> Result<Option<Decoded>> {
         let Some(job) = self.jobs.pop_front() else { return Ok(None) };
         let (decoded, rest) =

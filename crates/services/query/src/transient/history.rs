@@ -1,7 +1,7 @@
 //! Runs a pull or history query.
 //!
-//! The start of its response is held back. Until that is sent, the query can start again with wider inferred types, and its warnings
-//! can go into the header.
+//! The start of the HTTP response is buffered. Until it is sent, the query can restart with wider inferred column types, and warnings can
+//! still be added to the response header.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -24,13 +24,13 @@ use crate::offsets::{self, Range};
 use crate::persistent::longer_topic_retention_ms;
 use crate::server::Call;
 
-/// A query with fixed types sends its header after this time, so that its client gets the query's id.
+/// How long a query whose column types are final may delay its response header. The client needs the header to learn the query id.
 const MAX_HOLD_TIME: Duration = Duration::from_secs(1);
 
 /// Where the records of one input come from.
 pub(super) enum Read {
     Topic(Vec<Range>),
-    /// The rows of given keys, each with its partition.
+    /// The input consists of table rows that were already looked up by key, each with its partition.
     Found(Vec<(i32, RawRecord)>),
     Store(Box<StoreScan>),
 }
@@ -45,7 +45,8 @@ impl Read {
             if let Some(records) = table.find(call, input).await {
                 return Ok(Read::Found(records));
             }
-            // A SOURCE table's topic is ahead of its store, and a table of plan format 1 also has the rows that are only in its topic.
+            // Scan the state store only if it has all rows. A SOURCE table's topic is ahead of its store, and a table of plan format 1
+            // can have rows that are only in its topic.
             let store_has_all = query.is_some_and(|it| it.plan.sink.is_some() && it.plan.uses_watermarks());
             if store_has_all
                 && input.bounds.keys.is_none()
@@ -90,7 +91,8 @@ pub(super) struct History {
 }
 
 impl History {
-    /// A second attempt replaces `host`, so that no error is counted twice.
+    /// Runs the query, and retries it if a record does not fit the inferred column types. The retry replaces `host`, so that no error is
+    /// counted twice.
     pub(super) async fn run(
         mut self,
         call: &Call,
@@ -127,7 +129,8 @@ impl History {
         let select = if is_provisional { &self.select.provisional() } else { &*self.select };
         let max_bytes = call.server.context.settings().size("query.max.bytes");
         let mut run = block_in_place(|| Run::new(select, &host.as_host(), max_bytes))?;
-        // With a LIMIT, buffer more rows, so that the query can finish without inferring types from the whole topic.
+        // If the column types are provisional and the query has a LIMIT, buffer more rows, so that it can finish without inferring types
+        // from the whole topic.
         let room = if is_provisional && select.limit.is_some() { max_bytes / 4 } else { MAX_ROW_BYTES };
         let mut response = Response {
             select,
@@ -164,7 +167,7 @@ impl History {
         run: &mut Run,
         response: &mut Response<'_>,
     ) -> Result<()> {
-        // A table emits no rows while it is read.
+        // Feed table rows without draining results, because the query emits no rows while it reads a table.
         let mut feed_row = |partition, RawRecord { key, value, timestamp, .. }: &RawRecord| {
             let record = InputRecord {
                 timestamp: *timestamp,
@@ -229,7 +232,7 @@ struct Response<'a> {
     is_provisional: bool,
     /// The rows that are held back until the response header is sent; `None` afterwards.
     held: Option<Vec<ResultRow>>,
-    /// The bytes of rows that can still be held.
+    /// The remaining capacity, in bytes, for result rows that are buffered until the response header is sent.
     room: usize,
     began: Instant,
 }
@@ -255,7 +258,7 @@ impl Response<'_> {
 
     async fn release(&mut self, is_complete: bool) {
         let Some(rows) = self.held.take() else { return };
-        // The count of errors is known only at the end.
+        // Include the error count in the warnings only if the query is complete, because it is not final before that.
         self.output.warn(if is_complete {
             self.host.take_warnings()
         } else {

@@ -1,6 +1,7 @@
 //! Queries whose rows go to their caller. They run in memory, without a group or internal topics.
 //!
-//! [`Query::select`] and [`Query::print`] do all that can refuse a query, so that a refusal has an HTTP status, and fix the offsets.
+//! [`Query::select`] and [`Query::print`] validate a query and determine the offsets to read before the response starts, so that a
+//! rejected query gets an HTTP error status.
 
 mod decode;
 mod history;
@@ -37,7 +38,7 @@ pub(crate) use survey::Survey;
 /// A query pauses to send its rows when they take this much memory.
 const MAX_ROW_BYTES: usize = 1 << 20;
 
-/// A query that has been admitted.
+/// A transient query that the server has accepted and registered, ready to run.
 pub(crate) struct Query {
     registration: Registration,
     host: Arc<QueryHost>,

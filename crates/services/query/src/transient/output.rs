@@ -1,4 +1,4 @@
-//! The response of a query while it is written, in the layouts of the resources.
+//! Streams a query's HTTP response in the format of the requested endpoint, such as `/query` or `/query-stream`.
 
 use std::convert::Infallible;
 use std::io::Write as _;
@@ -17,7 +17,7 @@ use crate::api::{ColumnInfo, ScriptEvent};
 use crate::failure::Failure;
 use crate::ksql::{DELIMITED, FinalMessage, QueryItem, StreamHeader, V1_JSON};
 
-/// A reader that does not keep up stops the query after this many pieces.
+/// The maximum number of response chunks queued for a client. The query pauses while the queue is full.
 const MAX_QUEUED: usize = 16;
 const PIECE_BYTES: usize = 32 << 10;
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
@@ -26,11 +26,11 @@ const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Layout {
-    /// `/query`: objects with `header`, `row` and `finalMessage`.
+    /// The response format of ksqlDB's `/query` endpoint: JSON objects with `header`, `row` or `finalMessage`.
     Objects {
         is_delimited: bool,
     },
-    /// `/query-stream`: a header and arrays. It has no tombstones.
+    /// The `/query-stream` response format: a header, then one JSON array per row. It does not include tombstones.
     Arrays {
         is_delimited: bool,
     },
@@ -49,7 +49,7 @@ impl futures_core::Stream for BodyChunks {
     }
 }
 
-/// If the client has left, writes are discarded; [`Output::until_closed`] tells.
+/// Writes a query's streaming response. After the client disconnects, writes are discarded; [`Output::until_closed`] detects that.
 pub(crate) struct Output {
     layout: Layout,
     sender: mpsc::Sender<Vec<u8>>,
@@ -75,7 +75,7 @@ impl Output {
             Layout::Script => "application/x-ndjson",
         };
         let (sender, receiver) = mpsc::channel(MAX_QUEUED);
-        // The second header keeps nginx from buffering the stream.
+        // `x-accel-buffering: no` keeps nginx from buffering the streamed response.
         let headers = [("content-type", content_type), ("x-accel-buffering", "no")];
         let output = Output {
             layout,
@@ -107,7 +107,8 @@ impl Output {
         )
     }
 
-    /// Clients read a push query of `/query` line by line, so there each item ends its line at once.
+    /// Whether each response item is immediately followed by a newline. Clients need that for push queries on `/query`, which they read
+    /// line by line.
     fn ends_lines_early(&self) -> bool {
         self.is_live && self.layout == Layout::Objects { is_delimited: false }
     }
@@ -140,7 +141,7 @@ impl Output {
         }
     }
 
-    /// A line of a script's response. Other layouts have no place for it.
+    /// Writes a script event as JSON if the response uses the script layout. Other response layouts omit these events.
     pub(crate) fn event(&mut self, event: &ScriptEvent) {
         if self.layout == Layout::Script {
             self.json(event);
@@ -152,7 +153,7 @@ impl Output {
         self.warnings.extend(warnings);
     }
 
-    /// Only a script's response and PRINT can have warnings between its rows. Returns whether any were written.
+    /// Writes pending warnings between rows, which only script responses and PRINT support. Returns whether any were written.
     pub(super) fn warn_while_live(&mut self, take: impl FnOnce() -> Vec<String>) -> bool {
         match self.layout {
             Layout::Script => self.warn(take()),
@@ -181,7 +182,7 @@ impl Output {
         self.write_script_warnings();
     }
 
-    /// A row of a listing in a script's response.
+    /// Writes one row of a listing statement's result to a SQL script's response, as a JSON array.
     pub(crate) fn listed_row(&mut self, cells: &[Value]) {
         self.json(&cells);
     }
@@ -245,7 +246,7 @@ impl Output {
                 }
                 out.extend(after.bytes());
             });
-            // Some clients take each piece of a push query for one row.
+            // Flush each row of a `/query-stream` push query separately, because some clients treat each chunk as one row.
             if self.buffer.len() >= PIECE_BYTES
                 || self.is_live && matches!(self.layout, Layout::Arrays { .. })
             {

@@ -18,7 +18,7 @@ use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::server::Call;
 
-/// The resources at which a server reads its own stores for another.
+/// The internal HTTP paths through which one SQL server reads another server's state stores.
 pub(crate) const STORE_PATH: &str = "/ksql/store";
 pub(crate) const PAGE_PATH: &str = "/ksql/store/page";
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
@@ -31,7 +31,7 @@ pub(crate) struct Lookup {
     table: String,
     /// The serialized key, in Base64.
     key: String,
-    /// The range of window starts.
+    /// The lower bound on the start time of the windows that the pull query looks up.
     from_ms: i64,
     to_ms: i64,
     /// The partition to query; by default the one that the key hashes to.
@@ -124,8 +124,8 @@ impl Table {
         self.records(&reader.query(query).await.ok()?)
     }
 
-    /// The records of the input's keys, each with its partition. Also `None` if several partitions have a key, because only the topic
-    /// shows which row is the last.
+    /// Looks up the query's keys in the table's state stores, and returns their records with their partitions. `None` if the stores
+    /// cannot answer, including when a key is in several partitions, because only the topic shows which row is newest.
     pub(super) async fn find(&self, call: &Call, input: &Input) -> Option<Vec<(i32, RawRecord)>> {
         let mut keys = input.bounds.keys.clone()?;
         keys.sort();
@@ -203,7 +203,7 @@ impl Table {
 pub(super) struct StoreScan {
     table: Table,
     remaining: Vec<Location>,
-    /// The scan position in the last partition of `remaining`.
+    /// The paging cursor within the store partition being scanned, which is the last one in `remaining`.
     cursor: Vec<u8>,
 }
 
@@ -232,20 +232,20 @@ fn absent() -> Failure {
     Failure::unavailable("The partition is not active on this server.")
 }
 
-/// The other server passes its caller's credentials on.
+/// Looks up a table for another server's request, and requires READ on its topic. That server forwards the original caller's credentials.
 async fn authorized_table(call: &Call, name: &str) -> Result<Table> {
     let state = call.server.catalog().await?.current();
     call.require(AclOperation::Read, &state.catalog.source(name).ok_or_else(absent)?.topic).await?;
     Table::of(call, &state, name).ok_or_else(absent)
 }
 
-/// Serves [`STORE_PATH`].
+/// Serves another server's key lookup in a local state store, at [`STORE_PATH`].
 pub(crate) async fn serve(call: Call, Json(lookup): Json<Lookup>) -> Result<Json<Vec<WireRecord>>> {
     let table = authorized_table(&call, &lookup.table).await?;
     Ok(Json(to_wire(table.find_here(&lookup).await.ok_or_else(absent)?)))
 }
 
-/// Serves [`PAGE_PATH`].
+/// Serves one page of another server's scan of a local state store, at [`PAGE_PATH`].
 pub(crate) async fn serve_page(
     call: Call,
     Json(request): Json<PageRequest>,

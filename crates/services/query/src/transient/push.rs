@@ -26,7 +26,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct Push {
     select: Box<Select>,
     run: Run,
-    /// The rows of joined tables that are older than the query, if its streams start at their end.
+    /// The offset ranges of joined tables' existing rows, which are loaded first if the query reads its streams from the latest offset.
     preloaded: Vec<Range>,
     followed: Vec<Range>,
     idle_timeout: Option<Duration>,
@@ -134,7 +134,8 @@ impl Push {
     }
 }
 
-/// Feeds records until their rows have to be sent. `None` if there are no records left, or the query needs no more.
+/// Feeds records to a push query and returns the result rows, stopping once they reach `MAX_ROW_BYTES`. `None` if no records remain or
+/// the query has finished.
 fn feed_some(
     run: &mut Run,
     records: &mut std::slice::Iter<'_, SharedRecord>,

@@ -20,7 +20,7 @@ use crate::offsets::{self, Range};
 use crate::server::Call;
 
 const POLL_RECORDS: usize = 4_000;
-/// A range that ends in a transaction marker is seen to be complete after this time.
+/// The timeout of each consumer poll. A range that ends in a transaction marker is detected as complete only after this time.
 const POLL_TIMEOUT: Duration = Duration::from_millis(50);
 const FOLLOW_TIMEOUT: Duration = Duration::from_secs(1);
 /// With more buffered bytes than this, records are passed on without waiting for lagging partitions.
@@ -31,21 +31,22 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 const SAMPLED_PARTITIONS: usize = 16;
 /// How often a scan that follows its topics looks for new partitions.
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(3);
-/// The offsets at each end of a partition whose keys are examined.
+/// The number of offsets sampled at each end of a partition to check how its keys were partitioned.
 const PLACEMENT_OFFSETS: i64 = 100;
-/// Fewer distinct keys may be in the partitions of murmur2 by chance.
+/// The minimum number of distinct keys needed to conclude that a topic is partitioned by murmur2. Fewer keys could be in the expected
+/// partitions by chance.
 const MIN_PLACEMENT_KEYS: usize = 20;
 
 struct Part {
     range: Range,
     /// The next offset to fetch.
     position: i64,
-    /// Each record with its [`size`].
+    /// The partition's fetched records that await processing, each with its [`size`].
     queue: VecDeque<(SharedRecord, usize)>,
     is_paused: bool,
     /// Records before this offset can be merged without waiting for idle partitions.
     released_end: i64,
-    /// The value of `released_end` after the current wait.
+    /// The partition's end offset when the current wait for idle partitions began. It becomes `released_end` when that wait times out.
     waiting_end: i64,
 }
 
@@ -90,11 +91,11 @@ pub(super) struct Scan {
     stalled: Duration,
     /// Offsets that the last fetch found deleted.
     gap: Option<Discontinuity>,
-    /// How long a record after the end offsets waits for partitions without records, which may still get an earlier one.
+    /// When merging live records by timestamp, how long a record waits for idle partitions, which could still receive an earlier one.
     pub idle_timeout: Option<Duration>,
     /// Whether the last merge stopped at a record that must wait for idle partitions.
     is_waiting: bool,
-    /// The end of the current wait.
+    /// The time at which the scan stops waiting for idle partitions and releases the buffered records; `None` if it is not waiting.
     release_at: Option<Instant>,
 }
 
@@ -114,7 +115,7 @@ impl Scan {
         let builder = call.caller.clients().config()?.consumer().client_id("headwater-sql");
         let builder = builder.isolation(IsolationLevel::ReadCommitted).start_at(ResetPolicy::Earliest);
         let builder = builder.max_poll_records(POLL_RECORDS).set("allow.auto.create.topics", false);
-        // A fetch that waits for partitions without records delays those that have just been resumed.
+        // Keep `fetch.max.wait.ms` short, because a fetch that waits for idle partitions delays those that have just been resumed.
         let mut consumer = builder
             .set("fetch.max.bytes", 4 << 20)
             .set("fetch.max.wait.ms", if follows { 250 } else { 20 })
@@ -140,7 +141,7 @@ impl Scan {
         })
     }
 
-    /// How many offsets of the ranges have been fetched.
+    /// The number of offsets that the scan has fetched so far, summed over its partitions.
     pub(super) fn offsets_read(&self) -> u64 {
         self.parts.values().map(|part| (part.position.min(part.range.end) - part.range.start) as u64).sum()
     }
@@ -150,7 +151,7 @@ impl Scan {
         Ok(self.fill().await?.then(|| self.merge(|it| it.record().timestamp())))
     }
 
-    /// Whether all records that existed at the start, and all that were fetched, have been taken.
+    /// Whether the scan has consumed all records that existed when it started, and has no fetched records buffered.
     pub(super) fn has_caught_up(&self) -> bool {
         self.buffered_bytes == 0 && !self.parts.values().any(Part::lags)
     }
@@ -159,8 +160,7 @@ impl Scan {
         self.discover_at = Instant::now() + DISCOVERY_INTERVAL;
         let before = self.parts.len();
         for topic in &self.topics {
-            // If the lookup fails, for example because the topic does not exist at the moment, the next attempt finds the new
-            // partitions.
+            // Ignore a failed partition lookup, for example while the topic does not exist. The next attempt finds any new partitions.
             for partition in offsets::partitions(&self.admin, topic).await.unwrap_or_default() {
                 self.parts
                     .entry(partition.clone())
@@ -173,8 +173,8 @@ impl Scan {
         Ok(())
     }
 
-    /// Starts the idle timeout for the records known so far, or releases them once it has expired. They are then merged with all
-    /// records written until that time.
+    /// Starts the timeout during which the records known so far wait for idle partitions, or releases those records once it has expired.
+    /// They are then merged with all records written until that time.
     async fn advance_wait(&mut self, timeout: Duration) {
         let Some(release_at) = self.release_at else {
             self.release_at = Some(Instant::now() + timeout);
@@ -188,7 +188,7 @@ impl Scan {
         }
         self.release_at = None;
         for topic in &self.topics {
-            // A topic whose offsets cannot be listed, for example because it was deleted, must not delay the others.
+            // Skip a topic whose offsets cannot be listed, for example because it was deleted, so that it does not delay the others.
             for range in offsets::ranges(&self.admin, topic).await.unwrap_or_default() {
                 if let Some(part) = self.parts.get_mut(&range.partition) {
                     part.range.end = range.end;
@@ -331,7 +331,8 @@ impl Scan {
             is_blocked |= parts[index].blocks();
             has_empty_part |= parts[index].queue.is_empty();
             first = head(index, parts[index]);
-            // The heap is not changed while one partition stays the earliest.
+            // Update the merge heap only when another partition has the earliest record, which saves heap operations for consecutive
+            // records of one partition.
             if first.as_ref() < heads.peek() {
                 heads.extend(first);
                 first = heads.pop();
@@ -381,7 +382,7 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
     Ok(sampled)
 }
 
-/// Examines the keys of the oldest and the newest records.
+/// Determines whether a topic's keys are partitioned by murmur2, by sampling its oldest and newest records.
 pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlacement> {
     // Missing READ permission is not an error here: EXPLAIN does not need it, and CREATE is rejected later.
     if !call.caller.may(AclOperation::Read, headwater_host::Resource::Topic(topic)).await? {

@@ -1,4 +1,5 @@
-//! Infers the columns of JSON topics from all the records that a history query reads, if a sample was not enough.
+//! Infers the columns of schemaless JSON topics from all the records that a query will read, when inference from a sample was
+//! insufficient.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -21,13 +22,14 @@ use crate::offsets::{self, Range};
 use crate::server::Call;
 use crate::server::transient_queries::QueryKind;
 
-/// A mistake in a statement is reported after this time, even if its topics have not been read to their end.
+/// If a query fails to plan with column types inferred from a sample, its topics are scanned for more columns and types. After this time
+/// the scan stops and the error is reported.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(crate) struct Survey {
     catalog: Catalog,
     statement: Statement,
-    /// By topic, the records that have widened its types. They are added to its sample.
+    /// By topic, the records that required wider column types than first inferred. They are added to the sample for schema inference.
     examples: BTreeMap<String, Vec<RawRecord>>,
 }
 
@@ -91,7 +93,8 @@ impl Survey {
         (select, std::mem::take(&mut lock(&topics.sampled)))
     }
 
-    /// Plans a refused history query again, since it may use a field that only older records have.
+    /// After a history query fails to plan, samples more records and plans it again, because it may use a field that only older records
+    /// have.
     pub(crate) async fn plan_after(
         &mut self,
         failure: Failure,

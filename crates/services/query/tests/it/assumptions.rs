@@ -1,4 +1,4 @@
-//! Keys of other partitioners, added partitions, recreated topics and lost offsets.
+//! Tests SQL queries with keys from a non-default partitioner, added partitions, recreated topics and lost offsets.
 
 use headwater_client::Record;
 use headwater_client::admin::NewTopic;

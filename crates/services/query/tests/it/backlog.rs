@@ -125,7 +125,8 @@ fn a_live_push_query_continues_although_a_partition_is_empty() {
 fn a_delayed_record_does_not_reopen_a_closed_session() {
     let it = Fixture::start(&[("s", 1)]);
     let start = recent_ms();
-    // At 4 minutes the first session has closed, but that of a record at 2 minutes is still open.
+    // Once stream time reaches minute 4, the session of `a` from minute 0 has closed. The delayed record from minute 2 is still accepted,
+    // but must not reopen that session.
     let views = [("a", 0), ("b", 4), ("a", 2), ("b", 20)];
     it.produce(views.map(|(page, n)| record("s", 0, json!({"page": page, "t": start + n * MINUTE}))));
     it.run(VIEWS);

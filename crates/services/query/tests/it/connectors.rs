@@ -6,7 +6,7 @@ use tokio::net::TcpListener;
 
 use crate::support::{Server, broker, options};
 
-/// It has a state and a field that our worker never sends, and no `version`.
+/// A connector status from a Java worker, with a state and a field that the native worker never sends, and no `version`.
 const STATUS: &str =
     r#"{"connector":{"state":"DESTROYED","worker_id":"a:1"},"name":"old","new":1,"tasks":[],"type":"sink"}"#;
 const INFO: &str =

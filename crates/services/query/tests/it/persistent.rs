@@ -28,7 +28,7 @@ fn a_query_starts_at_its_statement_survives_bad_records_and_restarts_and_leaves_
 
     produce(&broker, [order("tea", 4)]);
     let server = Server::open(&options(&broker));
-    // No request has reached the service.
+    // The restarted server must resume the query without having received a SQL request.
     eventually(|| server.client().send("GET", "/metrics", String::new()).text().contains("SALES"), true);
     let client = server.client();
     eventually(|| client.rows(TEA), "[7]");

@@ -26,7 +26,7 @@ fn records_that_several_threads_decode_keep_the_order_of_their_timestamps() {
 #[test]
 fn a_row_has_no_values_of_earlier_records() {
     let it = Fixture::start(&[("s", 1)]);
-    // Accepted, rejected by the filter, without a time, invalid after its first members, and null.
+    // Test records, in order: accepted, filtered out, without a timestamp, invalid after its first fields, and null.
     let earlier =
         [r#"{"t":1,"a":1}"#, r#"{"t":1,"a":2,"b":0}"#, r#"{"a":3}"#, r#"{"t":1,"a":4,"b":[]}"#, "null"];
     it.produce(
@@ -57,7 +57,7 @@ fn print_and_push_queries_report_deleted_records() {
     let strict = json!({"ksql": "PRINT 's' LIMIT 1;", "streamsProperties": {"ksql.errors.policy": "fail"}});
     let strict = client.send("POST", "/query", strict.to_string());
     let _push = client.post("/query-stream", "SELECT v FROM s EMIT CHANGES;");
-    // The open transaction keeps the queries from reading its record until that is deleted.
+    // Produce in an open transaction, so that the record can be deleted before the queries are able to read it.
     let mut producer =
         block_on(SharedProducer::builder(it.broker.bootstrap_servers()).build_transactional("t")).unwrap();
     let transaction = block_on(producer.begin()).unwrap();
@@ -114,7 +114,7 @@ fn queries_downstream_of_the_processing_log_do_not_write_to_it() {
     it.rows("SELECT * FROM orders;");
     it.await_rows("SELECT COUNT(*) > 0 FROM numbers;", "[true]");
     it.rows("SELECT CAST(level AS INT) FROM KSQL_PROCESSING_LOG EMIT CHANGES LIMIT 1;");
-    // The log keeps the order of the errors, so an entry for a failed CAST would be before this one.
+    // Log one more error as a sentinel. The processing log is ordered, so any entry for the failed CAST would precede it.
     it.rows("SELECT * FROM orders;");
     it.await_rows("SELECT message->type FROM KSQL_PROCESSING_LOG;", "[0] [0]");
 }

@@ -13,7 +13,8 @@ use crate::support::{ORDERS, Server, broker, eventually, options};
 const PLAIN: &str =
     r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="admin""#;
 
-/// `ann` and `bob` may read `orders`, and `ann` may do more with topics that begin with `ANN`.
+/// Starts a broker with SASL and ACLs: `ann` and `bob` may read `orders`, and `ann` has further permissions on topics that begin with
+/// `ANN`.
 fn secured() -> (TestBroker, Options) {
     let users = format!(r#"{PLAIN} user_admin="admin" user_ann="ann" user_bob="bob";"#);
     let broker = broker()
@@ -67,7 +68,8 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
     assert_eq!(server.client().post("/ksql", "SHOW STREAMS;").status, 401);
     admin.run(&format!("{ORDERS} CREATE STREAM salaries (sum INT) WITH (kafka_topic='salaries', value_format='JSON', partitions=1);"));
 
-    // The query runs as the services' principal, also at the registry: ann has no right on a group or an internal topic.
+    // User ann can create persistent queries without ACLs on groups or internal topics, because the queries access Kafka and the schema
+    // registry as the services' principal.
     let totals = |name: &str| {
         format!(
             "CREATE TABLE {name} WITH (value_format='AVRO') AS SELECT item, SUM(count) AS total FROM orders GROUP BY item;"

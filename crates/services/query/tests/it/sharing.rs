@@ -34,7 +34,7 @@ fn a_query_continues_while_another_on_its_thread_waits_for_the_registry() {
         "{ORDERS} {COUNT} CREATE SOURCE STREAM a (v INT) WITH (kafka_topic='avro', value_format='AVRO');
          CREATE STREAM waits WITH (value_format='JSON') AS SELECT * FROM a;"
     ));
-    // The statements needed a registry that responds.
+    // Switch to the unresponsive registry only now, because the CREATE statements needed a working one.
     let Fixture { server, broker } = it;
     drop(server);
     let options =

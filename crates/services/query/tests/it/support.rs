@@ -1,4 +1,4 @@
-//! Servers, and a client of their resources.
+//! Test helpers that start a broker and SQL servers, and call the servers' REST API.
 
 use std::time::Duration;
 
@@ -58,7 +58,7 @@ pub struct Server {
     _directory: TempDir,
 }
 
-/// Sends requests with the same headers.
+/// A test HTTP client that adds the same headers to every request.
 pub struct Client<'a> {
     server: &'a Server,
     headers: Vec<(&'static str, String)>,
@@ -85,7 +85,7 @@ impl Server {
         Client { server: self, headers: Vec::new() }
     }
 
-    /// The password is the name.
+    /// A client that authenticates as this user, whose password equals the user name.
     pub fn user(&self, name: &str) -> Client<'_> {
         self.client()
             .with("authorization", &format!("Basic {}", BASE64_STANDARD.encode(format!("{name}:{name}"))))
@@ -124,7 +124,7 @@ impl<'a> Client<'a> {
         self.send("POST", path, json!({"ksql": sql}).to_string())
     }
 
-    /// The entities of statements that succeed.
+    /// Runs SQL statements, asserts that they succeed, and returns their JSON results.
     #[track_caller]
     pub fn run(&self, statements: &str) -> Value {
         let reply = self.post("/sql/ksql", statements);

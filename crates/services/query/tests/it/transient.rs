@@ -52,7 +52,7 @@ fn a_topic_is_queried_without_a_stream_and_conditions_narrow_the_scan() {
     );
     assert_eq!(topics(&broker), ["sales"], "queries create no topic");
 
-    // As a BOOLEAN no record can be read, so the errors count the records that were scanned.
+    // Declare the column as BOOLEAN so that every record fails to deserialize. The error count then equals the number of scanned records.
     client.run("CREATE STREAM unreadable (sum BOOLEAN) WITH (kafka_topic='sales', value_format='JSON');");
     let [late, future] = [4, 6].map(|ms| format!("ROWTIME >= {}", start + ms));
     for (condition, scanned) in
@@ -99,7 +99,7 @@ fn memory_is_limited_and_a_reader_that_does_not_read_holds_its_query_back() {
     let client = server.client();
     client.run(ORDERS);
     produce(&broker, (0..3_000).map(|count| order("tea", count)));
-    // 60 MB in all; an error marks each record that was processed.
+    // The query returns 60 MB in total. It divides by zero, so that the error metric counts the processed records.
     let wide = format!("SELECT '{}', count / 0 FROM orders", "x".repeat(20_000));
     let mut reply = client.post("/query-stream", &format!("{wide};"));
     let header: Value = serde_json::from_str(&reply.line().unwrap()).unwrap();

@@ -39,7 +39,7 @@ fn an_overflow_fails_until_the_query_is_told_to_skip() {
     let sum = "CREATE OR REPLACE TABLE t AS SELECT k, COUNT(*) n, SUM(p) total FROM s GROUP BY k;";
     it.run(&format!("CREATE STREAM s (k INT, p DECIMAL(4, 2), big BIGINT) WITH (kafka_topic='s', value_format='JSON'); {sum}"));
     it.await_error("T", "offset 1 of s-0");
-    // The unprocessed records are in the repartition topic.
+    // The failed query's lag must include the unprocessed records in its repartition topic.
     eventually(|| it.query("T")["lag"].as_i64().is_some_and(|lag| lag > 0), true);
     assert!(it.rows("SELECT SUM(big) FROM s;").contains("overflows"));
     assert!(it.rows("SELECT k, SUM(p) FROM s GROUP BY k EMIT CHANGES;").contains("overflows"));

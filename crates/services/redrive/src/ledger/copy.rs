@@ -1,4 +1,5 @@
-//! Carries the ledger over to restored topics, which have other ids and offsets.
+//! Translates the record of already redriven dead letters (the ledger) to topics restored from a backup, which have new topic ids and
+//! offsets.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,7 @@ impl LedgerCopy {
         Some(str::from_utf8(key).ok()?.split_once('/')?.0)
     }
 
-    /// Applies the next record.
+    /// Applies the next record of the redrive ledger topic to the ledger of the dead-letter topic that its key identifies.
     pub fn add(&mut self, key: &[u8], value: Option<&[u8]>) {
         if let Some(text) = Self::topic_id(key)
             && let Ok(id) = text.parse()
@@ -29,7 +30,7 @@ impl LedgerCopy {
         }
     }
 
-    /// The partitions and offsets of the letters that were sent from the topic with this id.
+    /// The partitions and offsets of the dead letters already redriven from the dead-letter topic with this id.
     ///
     /// # Errors
     /// An entry of the topic is damaged or from a newer version.
@@ -47,7 +48,8 @@ impl LedgerCopy {
             .collect())
     }
 
-    /// The records that mark these partitions and offsets as sent, for a topic without entries.
+    /// Builds the redrive ledger records that mark the dead letters at these partitions and offsets as redriven. The topic must have no
+    /// ledger entries yet.
     #[must_use]
     pub fn records(topic: &str, id: Uuid, letters: &[(i32, i64)]) -> Vec<Record> {
         let ledger = Ledger::new(topic, id);

@@ -83,7 +83,7 @@ impl Cluster {
     }
 }
 
-/// A letter of Kafka Connect from partition 1.
+/// Builds a dead-letter record with Kafka Connect's error headers, for a record that failed in partition 1 of `source`.
 fn letter(source: &str, value: impl Into<Vec<u8>>, cause: &str) -> Record {
     (Record::new("dlt", value).with_header("own", "kept"))
         .with_header("__connect.errors.topic", source)
@@ -91,7 +91,7 @@ fn letter(source: &str, value: impl Into<Vec<u8>>, cause: &str) -> Record {
         .with_header("__connect.errors.exception.class.name", cause)
 }
 
-/// A letter of a share group without a copy, for an offset of partition 0 of `t`.
+/// Builds a share group dead letter without key or value, whose headers refer to `offset` in partition 0 of topic `t`.
 fn reference(offset: i64) -> Record {
     (Record { topic: "dlt".to_owned(), ..Record::default() })
         .with_header("__dlq.errors.topic", "t")
@@ -178,7 +178,7 @@ async fn a_letter_without_a_copy_is_read_from_its_source_and_does_not_loop() {
     assert_eq!(records.iter().map(|it| it.text()).collect::<String>(), "abba");
     assert_eq!(records[3].header("own"), Some(&b"kept"[..]));
 
-    // The copy in a share group's letter lacks the header that counts redrives.
+    // A repeated failure must be detected although a share group's dead letter lacks the redrive count header.
     cluster.produce([Record { value: Some(b"a".into()), ..reference(records[3].offset) }]).await;
     let again = cluster.execute(&Options::default()).await;
     assert_eq!((again.sent, reasons(&again)[0]), (0, (SkipReason::FailedAgain, 1)));
@@ -315,7 +315,7 @@ async fn after_a_restore_no_other_record_is_sent_and_none_twice() {
     let before = cluster.execute(&Options::default()).await;
     assert_eq!((before.sent, before.unverified, before.without_headers), (2, 0, 1));
 
-    // A restore gives topics new ids, and numbers the remaining records from 0.
+    // Simulate a restore from backup, which gives topics new ids and renumbers the remaining records from 0.
     for topic in ["t", "dlt"] {
         cluster.admin.delete_topic(topic).await.unwrap();
         cluster.create(topic, &[]).await;

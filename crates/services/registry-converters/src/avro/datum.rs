@@ -6,7 +6,7 @@ use headwater_schema::SchemaType;
 use super::{Reader, write};
 use crate::settings::Options;
 
-/// Invalid names are scrubbed, and a null is not replaced by its field's default.
+/// The Avro conversion options: names that are invalid in Avro are sanitized, and a null is not replaced by its field's default.
 fn options(has_connect_metadata: bool) -> Options {
     Options {
         has_connect_metadata,
@@ -24,7 +24,8 @@ pub struct AvroDatumWriter {
 }
 
 impl AvroDatumWriter {
-    /// `has_connect_metadata` is the converter's `connect.meta.data`.
+    /// Creates a writer of Avro data for a Connect schema. `has_connect_metadata` corresponds to the converter setting
+    /// `connect.meta.data`.
     pub fn new(schema: Option<&Schema>, has_connect_metadata: bool) -> Result<Self> {
         let options = options(has_connect_metadata);
         Ok(Self { schema: schema.cloned(), schema_text: write::schema_text(schema, &options)?, options })

@@ -13,7 +13,7 @@ pub(crate) use write::{schema_text, write};
 /// int, long, string, array, map.
 const ANYTHING: &str = "io.confluent.connect.avro.Anything";
 const ANYTHING_FIELDS: usize = 9;
-/// The name of structs without one, with a number from the second on.
+/// The Avro record name for an unnamed Connect struct. The second and later unnamed structs get a numeric suffix.
 const DEFAULT_NAME: &str = "io.confluent.connect.avro.ConnectDefault";
 const PRECISION: &str = "connect.decimal.precision";
 const DEFAULT_PRECISION: i32 = 64;

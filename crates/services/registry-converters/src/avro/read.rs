@@ -27,7 +27,7 @@ impl Reader {
 
     pub fn read(&self, mut record: &[u8]) -> Result<SchemaAndValue> {
         match &self.root {
-            // Confluent writes a record of the type bytes without its length.
+            // Read a top-level Avro `bytes` value without a length prefix, as Confluent's serializer writes it.
             Some(Node { schema, layout: Layout::Scalar }) if schema.schema_type() == SchemaType::Bytes => {
                 Ok(SchemaAndValue::new(schema.clone(), from_bytes(record, schema)))
             }

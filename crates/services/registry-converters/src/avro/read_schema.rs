@@ -21,7 +21,7 @@ pub(super) struct Node {
 
 pub(super) enum Layout {
     Null,
-    /// A primitive, as the schema's type says.
+    /// An Avro primitive value, which is decoded according to the type of its Connect schema.
     Scalar,
     Fixed(usize),
     Enum(Vec<Arc<str>>),
@@ -40,7 +40,7 @@ pub(super) struct Mapper<'a> {
     expansion: Expansion,
 }
 
-/// Whether an Avro type is optional where it is used, and its default there.
+/// The context in which an Avro type is used, such as a field: whether the value is optional, and its default.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Place<'a> {
     is_optional: bool,

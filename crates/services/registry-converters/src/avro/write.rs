@@ -1,4 +1,4 @@
-//! From Connect to Avro.
+//! Converts Connect schemas and values to Avro.
 
 use headwater_connect_data::{ConnectError, Logical, Result, Schema, SchemaType, Value};
 use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
@@ -30,14 +30,14 @@ fn anything_schema() -> Value {
     record(ANYTHING, fields.collect()).into()
 }
 
-/// A default value must fit the first branch of a union.
+/// Whether `null` is the first branch of an optional schema's union. Avro requires a default value to match the first branch.
 fn is_null_first(schema: &Schema) -> bool {
     schema.default_value().is_none() || schema.schema_type() == SchemaType::Struct
 }
 
 struct Types<'a> {
     options: &'a Options,
-    /// The records that have been defined; a second use is by name.
+    /// The Avro record types already defined in the generated schema. Later uses refer to them by name.
     records: Vec<(String, Schema)>,
 }
 
@@ -96,7 +96,7 @@ impl Types<'_> {
         Ok(object.with("logicalType", logical_type).into())
     }
 
-    /// The members are in Confluent's order, so that the same Connect schema gets the same id.
+    /// Adds the `connect.*` properties to an Avro schema, in Confluent's order, so that the same Connect schema gets the same schema id.
     fn with_metadata(&self, object: Object, schema: &Schema) -> Result<Object> {
         let narrow_type = matches!(schema.schema_type(), SchemaType::Int8 | SchemaType::Int16)
             .then(|| schema.schema_type().name().to_lowercase());
@@ -189,7 +189,7 @@ pub(crate) fn write(
     options: &Options,
 ) -> Result<()> {
     let Some(schema) = schema else { return write_anything(out, value) };
-    // Confluent writes a record of the type bytes without its length.
+    // Write a top-level Avro `bytes` value without a length prefix, as Confluent's serializer does.
     match checked(value, schema, options)? {
         Value::Bytes(bytes) if !schema.is_optional() => out.extend_from_slice(bytes),
         Value::Decimal(decimal) if !schema.is_optional() => out.extend(unscaled(decimal, schema)?),

@@ -50,7 +50,8 @@ impl Reader {
     }
 }
 
-/// Also reads `oneOf`, JSON text, and maps as arrays of entries. Each level parses its text again.
+/// The slow JSON reader, which also supports `oneOf`, embedded JSON text, and maps encoded as arrays of entries. It reparses the text at
+/// each nesting level.
 pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -> Result<Value> {
     let invalid = |error| ConnectError::data(format!("Invalid JSON: {error}"));
     let member = |members: &Members<'_>, name: &str, schema| {
@@ -95,14 +96,15 @@ pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -
     }
 }
 
-/// The first branch that fits; for an object, the one that knows most of its members.
+/// Reads a `oneOf` value with the first alternative that accepts it. For an object, alternatives that declare more of its members are
+/// tried first.
 fn one_of(text: &str, schema: &Schema, options: json::Options) -> Result<Value> {
     let members = Members::parse(text)?;
     let known = |branch: &Schema| {
         members.iter().flat_map(Members::iter).filter(|(name, _)| branch.field(name).is_some()).count()
     };
     let mut branches: Vec<_> = schema.fields().iter().map(|field| &field.schema).enumerate().collect();
-    // The JSON reader also accepts a number in quotes, so strings come first.
+    // Try string branches first for a quoted value, because the JSON reader would also accept it as a number.
     branches.sort_by_cached_key(|(_, branch)| {
         (
             std::cmp::Reverse(known(branch)),

@@ -1,4 +1,4 @@
-//! From a JSON Schema to a Connect schema.
+//! Converts a JSON Schema to a Connect schema.
 
 use std::collections::BTreeMap;
 
@@ -190,7 +190,8 @@ impl<'a> Mapper<'a> {
         let required = items(located.json.get("required"));
         for (name, property) in members(located.json.get("properties")) {
             let index = integer(property, "connect.index");
-            // A converter writes every field, but lists none as required.
+            // By default, a property with `connect.index` is not optional just because `required` omits it: a converter writes every
+            // field, but lists none as required.
             let is_optional = (index.is_none() || self.options.nonrequired_is_optional)
                 && !required.iter().any(|listed| listed.as_str() == Some(name));
             fields.retain(|(_, field)| &*field.name != name);

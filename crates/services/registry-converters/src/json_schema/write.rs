@@ -1,4 +1,4 @@
-//! From a Connect schema to a JSON Schema.
+//! Converts a Connect schema to a JSON Schema.
 
 use headwater_connect_data::{ConnectError, Logical, Result, Schema, SchemaType, Value, json};
 

@@ -37,7 +37,7 @@ impl Reader {
     }
 }
 
-/// A whole record, an item of a packed field, or the content of a wrapper.
+/// Wraps a Protobuf value that has no field tag: a whole record, an item of a packed field, or the content of a wrapper message.
 fn untagged(value: Raw<'_>) -> Occurrence<'_> {
     Occurrence { number: 0, wire_type: WireType::Delimited, value }
 }
@@ -146,7 +146,7 @@ fn scalar(field_type: &ProtobufType, schema: &Schema, raw: Raw<'_>) -> Result<Va
         (SchemaType::Float64, _) => f64::from_bits(raw.bits).into(),
         (SchemaType::Boolean, _) => (raw.bits != 0).into(),
         (SchemaType::Bytes, _) => raw.bytes.into(),
-        // A value that a later version of the enum added has no name here.
+        // Return an unknown enum value, which a later schema version may have added, as its number in a string.
         (_, ProtobufType::Enum(names)) => match names.iter().find(|(known, _)| *known == number as i32) {
             Some((_, name)) => name.as_str().into(),
             None => (number as i32).to_string().into(),

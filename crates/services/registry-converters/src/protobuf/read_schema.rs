@@ -1,4 +1,4 @@
-//! From a Protobuf message to a Connect schema, and to the layout of its records.
+//! Converts a Protobuf message type to a Connect schema, and to the field layout used to decode its records.
 
 use std::collections::BTreeMap;
 
@@ -20,9 +20,9 @@ pub(super) struct Node {
 
 pub(super) enum Layout {
     Scalar(ProtobufType),
-    /// A message whose only field is the value.
+    /// A Protobuf wrapper message, which is converted to the value of its only field.
     Wrapper(Box<Node>),
-    /// The message of the schema's logical type.
+    /// The Protobuf message that encodes the Connect schema's logical type, such as a timestamp or decimal.
     Logical,
     /// A message's fields, sorted by field number.
     Message(Vec<Slot>),
@@ -59,7 +59,7 @@ impl Mapper<'_> {
         }
     }
 
-    /// `parameters` are those of the field that has the wrapper as its type.
+    /// Maps a Protobuf wrapper message to the Connect schema of its only field, with the parameters of the enclosing field `outer`.
     fn wrapper(
         &mut self,
         message: &ProtobufMessage,
@@ -71,7 +71,7 @@ impl Mapper<'_> {
         Ok(Node { schema: node.schema.clone(), layout: Layout::Wrapper(Box::new(node)) })
     }
 
-    /// As in Confluent's converter, the oneofs come before the other fields.
+    /// Maps a Protobuf message to a Connect struct. As in Confluent's converter, oneofs precede the other fields.
     fn message(&mut self, message: &ProtobufMessage, is_optional: bool) -> Result<Node> {
         let is_entry = message.full_name == "map entry";
         self.expansion.enter(if is_entry { "" } else { &message.full_name })?;
@@ -126,7 +126,7 @@ impl Mapper<'_> {
         Ok(Node { schema, layout: Layout::Message(slots) })
     }
 
-    /// The schema of the whole field, and the node of each of its values.
+    /// Maps a Protobuf field to its Connect schema, its label, and the `Node` that describes how to decode each of its values.
     fn field(&mut self, field: &ProtobufField, is_in_entry: bool) -> Result<(Schema, ProtobufLabel, Node)> {
         let message = if let ProtobufType::Message(index) = field.field_type {
             Some(&self.messages[index])

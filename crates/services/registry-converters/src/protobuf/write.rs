@@ -11,7 +11,7 @@ use crate::names::{self, last_part};
 use crate::settings::Options;
 use crate::wire::{checked, in_field, unscaled};
 
-/// The scalar type and Google's wrapper for it.
+/// The names of the Protobuf scalar type and its `google.protobuf` wrapper for a Connect type; `None` for arrays, maps and structs.
 fn scalar_names(schema_type: SchemaType) -> Option<(&'static str, &'static str)> {
     Some(match schema_type {
         SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32 => ("int32", "Int32Value"),
@@ -234,7 +234,7 @@ fn write_repeated(
     })
 }
 
-/// `has_presence`: a default value is written too.
+/// Writes one value of a Protobuf field. If `has_presence` is set, a default value is written too.
 fn write_single(
     out: &mut Vec<u8>,
     number: u64,

@@ -53,7 +53,7 @@ fn read(converter: &mut RegistryConverter, bytes: &[u8]) -> Result<SchemaAndValu
 
 const EXACT: json::Options = json::Options { replace_null_with_default: false, numeric_decimals: true };
 
-/// Also checks the value against its schema.
+/// Serializes a Connect value as JSON, which also validates it against its schema.
 fn as_json(data: &SchemaAndValue) -> String {
     let mut text = Vec::new();
     json::write(&mut text, data.schema.as_ref(), &data.value, EXACT).unwrap();

@@ -1,4 +1,4 @@
-//! Records that other serializers write.
+//! Tests that the converters read records written by other serializers.
 
 use headwater_connect_data::Result;
 use headwater_serdes::{Reference, SchemaId, SchemaText, SchemaType, block_on};
@@ -103,7 +103,7 @@ fn protobuf() {
 #[test]
 fn protobuf_groups() {
     let registry = Registry::start();
-    // The second text is what a registry stores for the descriptor of the first.
+    // Test a Protobuf group, and the nested message that a schema registry stores for that group's descriptor.
     let declarations = [
         "repeated group Line = 1 { optional int32 count = 2; }",
         "repeated Line line = 1; message Line { optional int32 count = 2; }",
@@ -111,7 +111,7 @@ fn protobuf_groups() {
     for (subject, declaration) in ["text", "descriptor"].into_iter().zip(declarations) {
         let text = SchemaText::new(SchemaType::Protobuf, format!("message Order {{ {declaration} }}"));
         let id = block_on(registry.client.register(subject, &text, false)).unwrap().id;
-        // Two lines, with an unknown group between them.
+        // A Protobuf record with two `Line` groups and an unknown group between them.
         let bytes = [0, 0, 0, 0, id as u8, 0, 0x0b, 0x10, 7, 0x0c, 0x4b, 0x4c, 0x0b, 0x0c];
         let data = read(&mut registry.converter("Protobuf", &[]), &bytes).unwrap();
         assert_eq!(as_json(&data), r#"{"line":[{"count":7},{"count":null}]}"#);

@@ -7,7 +7,7 @@ pub(crate) const PROTOCOL: &str = "v0";
 const VERSION: u8 = 1;
 const DUPLICATE_URLS: u8 = 1;
 
-/// A member's metadata.
+/// A registry instance's address and leader eligibility, sent as its member metadata in the leader election group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Identity {
     host: String,
@@ -18,7 +18,7 @@ pub(crate) struct Identity {
     scheme: String,
     #[serde(default)]
     version: u8,
-    /// Read only by Confluent's optional sticky election.
+    /// A leader flag in the member's metadata, which only Confluent's optional sticky leader election reads.
     #[serde(default)]
     leader: bool,
 }
@@ -70,11 +70,11 @@ pub(crate) enum Leader {
     This,
     /// The leader is the instance at this URL.
     Other(String),
-    /// There is no leader, for this reason.
+    /// The registry has no known leader. Holds the reason.
     Unknown(String),
 }
 
-/// The assignment for a group with these member ids and metadata.
+/// Elects the registry leader from the group's member ids and metadata, and encodes the result as the group assignment.
 pub(crate) fn assign<'a>(members: impl Iterator<Item = (&'a str, &'a [u8])>) -> Vec<u8> {
     let mut members: Vec<_> =
         members.filter_map(|(id, metadata)| Some((id, Identity::decode(metadata)?))).collect();

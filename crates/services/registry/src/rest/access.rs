@@ -14,7 +14,8 @@ use headwater_subjects::{Entry, Error, Reference, Registry, Subject, VersionSele
 use super::call::Call;
 use crate::failure::Failure;
 
-/// A setting of the brokers, so that all instances agree on it and a new cluster can have another value than an upgraded one.
+/// The setting that enables strict ACLs for subjects. It is a broker setting, so that all registry instances agree on it, and new and
+/// upgraded clusters can differ.
 const STRICT_SETTING: &str = "headwater.acl.strict.subjects";
 
 /// A kind of change to a subject.
@@ -25,7 +26,7 @@ pub(super) enum Change {
     Delete,
 }
 
-/// The topic whose records have this subject.
+/// The topic that a subject is named after, by the topic name or topic-record name strategy.
 fn topic_of(subject: &Subject) -> Option<&str> {
     subject.topic().or_else(|| subject.topic_before_record_name())
 }
@@ -35,7 +36,7 @@ fn acl_names(subject: &Subject) -> impl Iterator<Item = &str> {
     topic_of(subject).into_iter().chain(subject.topic().is_none().then(|| subject.unqualified()))
 }
 
-/// Authorization of reads.
+/// The authorization checks for requests that read subjects and schemas.
 impl Call {
     pub(super) async fn require_read(&self, subject: &Subject) -> Result<(), Failure> {
         if topic_of(subject).is_none() {
@@ -59,7 +60,7 @@ impl Call {
         }
     }
 
-    /// A schema's resolved form, and messages about it, show the schemas that it references.
+    /// Requires read access to all referenced schemas, because a schema's resolved form and its error messages reveal them.
     pub(super) async fn require_references(
         &self,
         state: &Registry,
@@ -78,7 +79,7 @@ impl Call {
         Ok(())
     }
 
-    /// The path's subject, or the one that it is an alias of, if the caller may read that.
+    /// The subject in the request path, with any alias resolved. Fails unless the caller may read the resolved subject.
     pub(super) async fn readable_subject(&self, state: &Registry) -> Result<Subject, Failure> {
         let subject = state.resolve_alias(self.scope());
         self.require_read(&subject).await.map(|()| subject)
@@ -104,7 +105,7 @@ impl Call {
         Ok(items)
     }
 
-    /// The readable ones among the versions of one id or GUID; at least one.
+    /// Filters the versions of one schema id or GUID to those that the caller may read. Fails if there are none.
     pub(super) async fn readable_versions(
         &self,
         state: &Registry,
@@ -143,7 +144,7 @@ impl Call {
         self.require(operation, scope).await
     }
 
-    /// As [`Call::readable_subject`], for a change.
+    /// Resolves the request's subject or alias like [`Call::readable_subject`], and authorizes a change to it.
     pub(super) async fn changeable_subject(
         &self,
         change: Change,
@@ -153,8 +154,8 @@ impl Call {
         self.require_change(change, &subject).await.map(|()| subject)
     }
 
-    /// Authorizes the schema context of a new version or alias. In another context, a producer would bypass its subject's mode and
-    /// compatibility level.
+    /// Requires ALTER on the cluster if a new version or alias would create a schema context or take precedence over another subject. A
+    /// producer could otherwise use another context to bypass its subject's mode and compatibility level.
     pub(super) async fn require_context(&self, state: &Registry, subject: &Subject) -> Result<(), Failure> {
         let purpose = if state.contexts().all(|context| context != subject.context()) {
             format!("create the context '{}'", subject.context())
@@ -173,7 +174,7 @@ impl Call {
         Ok(self.caller.require(AclOperation::Alter, Resource::Cluster).await?)
     }
 
-    /// Whether configuring and deleting need ACLs of their own.
+    /// Whether strict ACL checks apply, under which configuring or deleting a subject requires a specific ACL for that operation.
     async fn is_strict(&self) -> Result<bool, Failure> {
         let context = &self.instance.context;
         if !self.caller.is_authenticated() || context.settings().boolean("strict.acls") {
@@ -188,7 +189,8 @@ impl Call {
             admin.describe_configs(vec![wanted], false, false).await.swap_remove(0).1
         });
         match described.await? {
-            // On an external cluster, the services' principal may lack DESCRIBE_CONFIGS; strict mode is then off.
+            // Assume that strict authorization is off if its broker setting cannot be read: on an external cluster, the services'
+            // principal may lack DESCRIBE_CONFIGS.
             Err(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => Ok(false),
             settings => Ok(settings?.iter().any(|it| {
                 it.name == STRICT_SETTING

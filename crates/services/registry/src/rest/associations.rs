@@ -7,7 +7,7 @@ use super::call::Call;
 
 pub(super) async fn list(call: Call) -> Reply {
     let (state, subject) = (call.instance.store().await?.snapshot(), call.scope());
-    // In a path, `-` is any name.
+    // The path segment `-` is a wildcard that matches any name.
     let named = |name| call.path(name).filter(|value| *value != "-");
     let filter = AssociationFilter {
         subject: call.path("subject").map(|_| &subject),

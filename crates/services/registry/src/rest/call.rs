@@ -48,7 +48,7 @@ impl FromRequest<Arc<Instance>> for Call {
             .map_err(|error| invalid(error.body_text()))?;
         let Query(query) =
             Query::<Pairs>::try_from_uri(&parts.uri).map_err(|error| invalid(error.body_text()))?;
-        // The host has read the body, within its limits.
+        // No size limit is needed here, because the service host has already read the body within its own limits.
         let body = to_bytes(body, usize::MAX).await.map_err(|error| invalid(error.to_string()))?;
         let context = find(&path, "context").map_or_else(Context::default, Context::new);
         Ok(Self {
@@ -67,7 +67,7 @@ fn find<'a>(pairs: &'a Pairs, name: &str) -> Option<&'a str> {
     pairs.iter().find(|pair| pair.0 == name).map(|pair| pair.1.as_str())
 }
 
-/// The response type that `Accept` prefers. Among equals our own order decides.
+/// Chooses the response media type from the `Accept` header. Ties in quality are broken by the registry's order of preference.
 fn negotiate(accept: &str) -> Option<&'static str> {
     let quality = |media_type: &str| {
         let ranges = accept.split(',').filter_map(|range| {
@@ -113,7 +113,7 @@ impl Call {
         }
     }
 
-    /// The path's subject, or its context if it has none.
+    /// The subject in the request path, or the request's schema context if the path has no subject.
     pub(super) fn scope(&self) -> Subject {
         self.context.subject(self.path("subject").unwrap_or_default())
     }
@@ -148,7 +148,7 @@ impl Call {
 }
 
 impl Call {
-    /// The state with every write that was acknowledged before this request, by any instance.
+    /// The registry's state, refreshed to include every write that any instance acknowledged before this request.
     pub(super) async fn latest(&self) -> Result<Arc<Registry>, Failure> {
         Ok(self.instance.store().await?.refreshed().await)
     }
@@ -169,7 +169,8 @@ impl Call {
         }
     }
 
-    /// Makes or forwards a write. `respond` is called only if this instance has made it.
+    /// Executes a registry write on this instance, or forwards it to the leader. `respond` builds the response only for a local write;
+    /// the leader's response is returned unchanged.
     pub(super) async fn write<T: Send + 'static>(
         &self,
         state: Arc<Registry>,

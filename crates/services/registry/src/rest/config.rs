@@ -1,4 +1,5 @@
-//! `/config` and `/mode`. An alias is not followed here: it is itself a setting of the subject.
+//! The `/config` and `/mode` endpoints. They do not resolve subject aliases, because an alias is itself part of the subject's
+//! configuration.
 
 use headwater_subjects::response::ModeResponse;
 use headwater_subjects::{ErrorCode, Mode, Subject};
@@ -26,7 +27,8 @@ pub(super) async fn put_config(call: Call) -> Reply {
     call.require_change(Change::Configure, &scope).await?;
     let state = call.latest().await?;
     if let Some(alias) = update.get("alias").and_then(Value::as_str).filter(|alias| !alias.is_empty()) {
-        // The broker's validation follows the alias, and its errors name the fields of the target.
+        // Require read access to the alias target, because broker-side schema validation follows the alias and its errors reveal the
+        // target's field names.
         call.require_read(&scope.sibling(alias)).await?;
         call.require_context(&state, &scope).await?;
     }

@@ -73,7 +73,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
     router.with_state(instance)
 }
 
-/// Whether a POST only reads.
+/// Whether this is a POST request that changes nothing, such as a schema lookup or a compatibility check.
 pub(crate) fn is_lookup(method: &axum::http::Method, path: &str) -> bool {
     let segments: Vec<_> = path.split_terminator('/').skip(1).collect();
     let (["contexts", _, route @ ..] | route) = segments.as_slice();

@@ -36,7 +36,8 @@ fn hint(call: &Call, state: &Registry) -> Subject {
     state.resolve_alias(call.context.subject(call.query("subject").unwrap_or_default()))
 }
 
-/// A subject version that has the path's schema id: that of the `subject` parameter, or else one that is not deleted.
+/// Finds a subject version with the schema id in the request path, preferring the subject in the `subject` parameter, and then a version
+/// that is not deleted.
 async fn find_id(call: &Call) -> Result<(Arc<Registry>, Entry), Failure> {
     let id = id(call)?;
     let (state, entries) = call
@@ -66,7 +67,7 @@ pub(super) async fn text(call: Call) -> Reply {
     Ok(call.text(find_id(&call).await?.1.definition.schema.to_string()))
 }
 
-/// The readable versions that have the path's id.
+/// The subject versions that use the schema id in the request path, limited to those that the caller may read.
 async fn users(call: &Call) -> Result<Vec<Entry>, Failure> {
     let (id, state) = (id(call)?, call.latest().await?);
     let mut entries = call

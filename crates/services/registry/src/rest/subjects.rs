@@ -77,7 +77,7 @@ pub(super) async fn register(call: Call) -> Reply {
     let (request, state): (SchemaRequest, _) = (call.body()?, call.latest().await?);
     let subject = state.resolve_alias(call.scope());
     call.require_references(&state, &subject, &request.references).await?;
-    // An import chooses an id, and ids belong to all subjects of a context.
+    // Require ALTER on the cluster to import with an explicit schema id, because all subjects of a context share the ids.
     if request.id.is_some_and(|id| id >= 0) {
         call.require_cluster_alter().await?;
     }
@@ -92,12 +92,13 @@ pub(super) async fn register(call: Call) -> Reply {
         call.require_context(&state, &subject).await?;
         return call.write(state, decide, respond).await;
     };
-    // Serializers register their schemas and imports at each start. A registration that changes nothing is a read.
+    // Authorize a registration that changes nothing as a read, because serializers register their schemas and imports at each start.
     let snapshot = Arc::clone(&state);
     match call.instance.compute(move || decide(&snapshot)).await? {
         Ok(decision) if decision.records.is_empty() => {
             let entry = call.readable_version(&state, &subject, Ok(decision.response)).await;
-            // The same denial is returned, because a different error would let the caller confirm a guessed schema.
+            // Return the original write denial for an unreadable version, because a different error would let the caller confirm a
+            // guessed schema.
             respond(entry.map_err(|_| denial)?).await
         }
         _ => Err(denial),

@@ -1,4 +1,4 @@
-//! Several instances on one topic.
+//! Tests with several registry instances that share one schemas topic.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -60,7 +60,8 @@ fn one_instance_writes_and_another_takes_over() {
     assert_eq!(instances[1].get("/schemas/ids/47").ok()["subject"], "after");
 }
 
-/// Instances in different groups are each a leader, like one that has been deposed and does not know it.
+/// Two registry instances in different election groups both become leader, which simulates a deposed leader that has not noticed. They
+/// must still assign unique schema ids.
 #[test]
 fn two_leaders_never_assign_an_id_twice() {
     let broker = TestBroker::start().unwrap();
@@ -92,7 +93,8 @@ fn an_exclusive_writer_is_fenced_by_the_next_and_leaves_no_markers() {
     });
 }
 
-/// The other implementation is a group member with Confluent's metadata. Its URL sorts last, so only eligibility can make it the leader.
+/// Simulates a Confluent Schema Registry instance with a group member that sends Confluent's metadata. That member's URL sorts last, so
+/// it can win the election only through leader eligibility.
 #[test]
 fn an_instance_yields_to_another_implementation() {
     let broker = TestBroker::start().unwrap();

@@ -1,4 +1,4 @@
-//! The registry over HTTP, in front of a real node.
+//! Integration tests of the schema registry's REST API against a real broker.
 
 #![allow(clippy::unwrap_used)]
 

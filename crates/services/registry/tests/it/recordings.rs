@@ -20,7 +20,7 @@ fn recorded_topic() -> Vec<(String, Option<String>)> {
     lines(include_str!("../../testdata/schemas-topic.jsonl")).iter().map(pair).collect()
 }
 
-/// Removes what the recordings leave out or cannot repeat: sentences and timestamps.
+/// Normalizes a JSON response for comparison with a recorded one, by removing message texts and timestamp values.
 fn comparable(value: &Value) -> Value {
     match value {
         Value::Array(items) => items.iter().map(comparable).collect(),
@@ -57,8 +57,8 @@ fn replay(registry: &Instance, exchange: &Value) -> crate::support::Reply {
 
 /// Exchanges where Headwater differs on purpose.
 fn is_excepted(path: &str) -> bool {
-    // Confluent returns Jetty's HTML error page for the first path, and its community edition silently drops rule sets for the second.
-    // Both cases are tested below.
+    // For a subject with a control character, Confluent returns Jetty's HTML error page. For the subject `rs`, its community edition
+    // silently drops rule sets. Both cases have their own tests.
     path.starts_with("/subjects/a%01b/") || path.starts_with("/subjects/rs/")
 }
 
@@ -75,7 +75,7 @@ fn responses_and_records_equal_the_recordings() {
         let context = format!("line {}: {exchange}\n{reply:?}", line + 1);
         let (mut found, mut expected) = (comparable(&reply.body), comparable(&exchange["answer"]));
         if path == "/schemas/ids/1" && reply.status == 200 {
-            // Which of an id's subjects Confluent's registry names depends on the order of a hash map.
+            // Do not compare `subject`: for a schema id with several subjects, Confluent's choice depends on hash map order.
             (found["subject"], expected["subject"]) = (Value::Null, Value::Null);
         }
         if let Some(text) = expected.as_str() {
@@ -95,7 +95,8 @@ fn responses_and_records_equal_the_recordings() {
             );
         }
     }
-    // A leader writes one NOOP, not two. The highest id is preserved when its last version is deleted.
+    // Exclude `_schemas` records that differ from Confluent's on purpose: our leader writes one NOOP instead of two, and preserves the
+    // highest schema id when its last version is deleted.
     let is_compared = |(key, _): &(String, _)| {
         !["NOOP", "__headwater.max.id", "\"rs\""].iter().any(|word| key.contains(word))
     };

@@ -11,7 +11,7 @@ use crate::support::{Instance, options, record};
 
 const PLAIN: &str =
     r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
-/// `admin:a`, `writer:w` and `reader:r`.
+/// Base64-encoded Basic credentials of the test users: `admin:a`, `writer:w` and `reader:r`.
 const ADMIN: &str = "YWRtaW46YQ==";
 const WRITER: &str = "d3JpdGVyOnc=";
 const READER: &str = "cmVhZGVyOnI=";
@@ -97,12 +97,12 @@ fn the_acls_of_a_subjects_topic_decide() {
         (WRITER, "PUT /config", json!({"compatibility": "NONE"}), 403),
         (WRITER, "PUT /config/:.c:", json!({"compatibility": "NONE"}), 403),
         (WRITER, "PUT /mode/orders-value", json!({"mode": "IMPORT"}), 403),
-        // An alias gives no access to its target.
+        // A subject alias must not give a user access to a target subject that the ACLs deny.
         (WRITER, "PUT /config/orders-nick", json!({"alias": "salaries-value"}), 403),
         (ADMIN, "PUT /config/orders-nick", json!({"alias": "salaries-value"}), 200),
         (WRITER, "GET /subjects/orders-nick/versions/1", none.clone(), 403),
         (WRITER, "DELETE /subjects/orders-nick", none.clone(), 403),
-        // An id is readable once one of its subjects is.
+        // A user may read a schema by id once it is registered under any subject that the user may read.
         (ADMIN, "POST /subjects/orders-pay-value/versions", record("salary"), 200),
         (READER, "GET /schemas/ids/1", none.clone(), 200),
     ];

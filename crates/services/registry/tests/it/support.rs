@@ -37,7 +37,7 @@ impl Instance {
         Self(Host::open(&[&REGISTRY], options).unwrap())
     }
 
-    /// A body that is not JSON is returned as a string.
+    /// Sends an HTTP request to the registry. A non-JSON response body is returned as a string.
     pub fn raw(&self, method: &str, path: &str, headers: &[String], body: &str) -> Reply {
         let mut stream = TcpStream::connect(self.0.url().split_once("://").unwrap().1).unwrap();
         stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
@@ -82,7 +82,8 @@ impl Instance {
     }
 }
 
-/// A request with an Avro record of one optional field. Any two are compatible.
+/// A schema registration body for an Avro record whose only field is `field`. The field has a default, so any two such schemas are
+/// compatible.
 pub fn record(field: &str) -> Value {
     json!({"schema": format!(r#"{{"type":"record","name":"R","fields":[{{"name":"{field}","type":"int","default":0}}]}}"#)})
 }

@@ -20,7 +20,7 @@ use crate::instances::{Instance, InstanceId, LockedInstance, Subscription};
 /// Bounds the memory of an instance's prefetched records.
 const FETCH_MAX_BYTES: usize = 4 << 20;
 
-/// The group and the instance's name.
+/// The URL path parameters that identify a consumer instance: the group id and the instance name.
 pub(super) type InstancePath = Path<(String, String)>;
 
 fn instance_id(call: &Call, (group, name): (String, String)) -> InstanceId {
@@ -71,7 +71,8 @@ pub(super) struct Topics {
     topic_pattern: Option<String>,
 }
 
-/// Only the listed settings reach the consumer. Others could send the services' credentials to another server.
+/// Creates a consumer instance. Only allowlisted settings are applied, because others could send the services' credentials to another
+/// server.
 pub(super) async fn create(call: Call, Path(group): Path<String>, body: Bytes) -> Result<Json<Created>> {
     let settings: BTreeMap<String, Value> =
         if body.is_empty() { BTreeMap::new() } else { serde_json::from_slice(&body)? };

@@ -19,14 +19,15 @@ struct PartitionOffset {
     metadata: Option<String>,
 }
 
-/// Unknown members are refused: a commit without `offsets` commits everything.
+/// A JSON body with partition offsets. Unknown fields are rejected, because a commit request with a misspelled `offsets` would commit
+/// everything.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct OffsetList {
     offsets: Option<Vec<PartitionOffset>>,
 }
 
-/// The request names the last processed record of each partition, so the committed offset is one higher.
+/// Commits offsets. The request names the last processed record of each partition, so the committed offset is one higher.
 pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
     let request = if body.is_empty() { OffsetList::default() } else { serde_json::from_slice(&body)? };
     let instance = lock(&call, path).await?;
@@ -48,7 +49,8 @@ pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Resul
     Ok(StatusCode::OK)
 }
 
-/// Many HTTP clients cannot send a body with GET. Without one, the assigned partitions are listed.
+/// Returns the committed offsets of the partitions in the request body. Without a body, which many HTTP clients cannot send with GET, it
+/// uses the assigned partitions.
 pub(super) async fn committed(call: Call, path: InstancePath, body: Bytes) -> Result<Json<OffsetList>> {
     let instance = lock(&call, path).await?;
     let partitions =

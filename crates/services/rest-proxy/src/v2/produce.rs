@@ -14,7 +14,7 @@ use crate::call::{Call, check_record_count};
 use crate::error::{ErrorKind, Result};
 use crate::format::{Format, SchemaChoice, Serializer};
 
-/// Unknown members are refused: a misspelt `value` would otherwise write a tombstone.
+/// A record in a produce request. Unknown fields are rejected, because a misspelled `value` would otherwise produce a tombstone.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NewRecord<'a> {
@@ -108,7 +108,7 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
         records.push(Ok(record));
     }
     let offsets = Vec::from_iter(call.produce(topic, records).await?.into_iter().map(RecordResult::from));
-    // As in Confluent's proxy, only these two errors of a record change the status.
+    // As in Confluent's REST Proxy, a record's error changes the HTTP status only if it is an authentication or authorization error.
     let denial = offsets
         .iter()
         .filter_map(|it| it.error_code)
@@ -120,7 +120,8 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
     ))
 }
 
-/// `application/json` is refused, because a string such as `"abcd"` is valid in both the JSON and the binary format.
+/// The record format named by `Content-Type`. `application/json` is rejected as ambiguous: a string such as `"abcd"` is valid in both the
+/// JSON and the binary format.
 fn format_of(call: &Call) -> Result<Format> {
     let content_type = call.header(header::CONTENT_TYPE).unwrap_or_default();
     let unnamed = content_type.starts_with("application/vnd.kafka.v2+json").then_some(Format::Binary);

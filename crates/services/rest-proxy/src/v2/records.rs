@@ -18,7 +18,8 @@ use crate::error::{ErrorKind, Result};
 use crate::format::{Deserializer, Format};
 use crate::instances::Subscription;
 
-/// Together with the wait for an assignment, it is less than the host's default limit for a request.
+/// The maximum timeout of a request for records. Together with the wait for an assignment, it is below the host's default request
+/// timeout.
 const MAX_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The query parameters of a fetch. A negative value means the default.
@@ -89,7 +90,7 @@ pub(super) async fn fetch(
             Ok(converted) => {
                 bytes +=
                     converted.key.iter().chain(&converted.value).map(|json| json.get().len()).sum::<usize>();
-                // The first record is returned whatever its size, or the instance could never advance.
+                // Stop at `max_bytes`, but always return the first record, or the consumer instance could never get past a large one.
                 if bytes > max_bytes && !fetched.is_empty() {
                     break;
                 }
@@ -102,7 +103,7 @@ pub(super) async fn fetch(
                     record.offset, error.message
                 )));
             }
-            // The records so far are returned, and a later request reports the error.
+            // Return the records before the unreadable one. A later request reports the error.
             Err(_) => break,
         }
     }

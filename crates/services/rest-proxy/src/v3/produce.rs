@@ -38,7 +38,8 @@ struct Header {
     value: Option<String>,
 }
 
-/// A key or value. `T` is `()` where only its format and schema matter.
+/// The key or value of a REST v3 produce request, with its format and schema options. With `T = ()`, it holds the options without the
+/// data.
 #[derive(Deserialize, PartialEq, Eq, Hash)]
 #[serde(deny_unknown_fields)]
 struct Data<T = Box<RawValue>> {
@@ -108,7 +109,7 @@ struct WithId<T> {
     result: T,
 }
 
-/// The body is concatenated JSON objects, and the response has a line for each.
+/// Produces the records in a body of concatenated JSON objects, and responds with one result line for each.
 pub(super) async fn stream(call: Call, Path((cluster, topic)): TopicPath, body: Bytes) -> Result<Response> {
     let objects = serde_json::Deserializer::from_slice(&body).into_iter::<&RawValue>();
     let objects = objects.take(MAX_RECORDS + 1).collect::<serde_json::Result<Vec<_>>>()?;

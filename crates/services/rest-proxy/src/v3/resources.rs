@@ -1,4 +1,4 @@
-//! The envelope of v3's resources, and the cluster, which is their root.
+//! The fields that all REST Proxy v3 resources share (`kind`, `metadata`, `cluster_id` and links), and the top-level cluster resource.
 
 use std::collections::BTreeMap;
 
@@ -68,7 +68,7 @@ impl<T> List<T> {
     }
 }
 
-/// A request for another cluster must not change this one.
+/// Returns 404 unless `id` is this cluster's id, so that a request meant for another cluster cannot change this one.
 pub(super) async fn check_cluster(call: &Call, id: &str) -> Result<()> {
     let own = call.admin()?.describe_cluster().await?.id;
     if own != id {
@@ -79,7 +79,7 @@ pub(super) async fn check_cluster(call: &Call, id: &str) -> Result<()> {
     Ok(())
 }
 
-/// Generated clients require all links, also those to routes that are not implemented.
+/// Builds the cluster resource. It includes links to unimplemented routes, because generated clients require all links.
 async fn describe_cluster(call: &Call) -> Result<Resource> {
     let cluster = call.admin()?.describe_cluster().await?;
     let controller = cluster.controller.map(|id| format!("brokers/{id}"));

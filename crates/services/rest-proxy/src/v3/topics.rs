@@ -12,7 +12,7 @@ use super::resources::{List, Resource, check_cluster};
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
 
-/// The cluster id and the topic's name.
+/// The URL path parameters of a topic resource: the cluster id and the topic name.
 pub(super) type TopicPath = Path<(String, String)>;
 
 #[derive(Serialize)]
@@ -80,7 +80,7 @@ pub(super) async fn list(call: Call, Path(cluster): Path<String>) -> Result<Json
     let mut topics = Vec::new();
     for (_, description) in admin.run(async move |admin| admin.describe_topics(&names).await).await?? {
         match description {
-            // The topic was deleted after it was listed.
+            // Skip a topic that was deleted after it was listed.
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
             description => topics.push(Topic::new(&call, &cluster, description?)),
         }
@@ -113,7 +113,7 @@ pub(super) async fn create(
     let (topic_name, created) =
         results.pop().ok_or_else(|| ErrorKind::Kafka.with("The broker's response has no topic."))?;
     let created = created?;
-    // The broker omits both counts for a caller without DESCRIBE_CONFIGS.
+    // CreateTopics omits the partition count and replication factor for a caller without DESCRIBE_CONFIGS, so they may be unknown here.
     let topic = Topic {
         resource: resource(&call, &cluster, &topic_name),
         topic_name,

@@ -13,16 +13,16 @@ use serde_json::{Value, json};
 struct Proxy {
     host: Host,
     _broker: TestBroker,
-    /// Sent with every request.
+    /// The HTTP headers that the test sends with every request.
     headers: Vec<String>,
 }
 
 impl Proxy {
-    /// The topic `t` has one partition, and `wide` three.
+    /// Starts a broker and a REST proxy with `settings`. The broker has the topics `t` (one partition) and `wide` (three).
     fn start(settings: &[(&str, &str)]) -> Proxy {
         let broker =
             TestBroker::builder().topic("t", 1).topic("wide", 3).set("auto.create.topics.enable", "false");
-        // Some records have a fixed timestamp in the past.
+        // Disable retention, because some test records have a fixed timestamp in the past.
         let broker = broker.set("log.retention.ms", "-1").start().unwrap();
         let options = Options::new(broker.bootstrap_servers());
         Proxy::open(
@@ -40,7 +40,8 @@ impl Proxy {
         Proxy { host, _broker: broker, headers: Vec::new() }
     }
 
-    /// `line` is a method and a path. An empty `format` sends `application/json`.
+    /// Sends a request to the proxy. `line` is the method and path; `format` selects the v2 media type, or `application/json` if it is
+    /// empty.
     fn raw(&self, line: &str, format: &str, body: &str) -> Response {
         let (method, path) = line.split_once(' ').unwrap();
         let media_type =
@@ -81,7 +82,7 @@ impl Proxy {
         path.to_owned()
     }
 
-    /// One member of each record in the next response.
+    /// Fetches records from a consumer instance, and returns the JSON field `member` of each.
     #[track_caller]
     fn fetch(&self, instance: &str, query: &str, member: &str) -> Value {
         self.get(&format!("{instance}/records?{query}"))

@@ -61,7 +61,7 @@ fn records_with_a_schema_round_trip() {
 #[test]
 fn records_that_were_in_no_response_are_neither_skipped_nor_committed() {
     let proxy = Proxy::start(&[]);
-    // 0, 1, a byte that is not JSON, and 3.
+    // Four Base64-encoded record values: `0`, `1`, a byte that is not valid JSON, and `3`.
     let records = ["MA==", "MQ==", "/w==", "Mw=="].map(|value| json!({"value": value}));
     proxy.send("POST /topics/t", "binary", json!({"records": records}), 200);
     let first = proxy.subscribe("g", "json");

@@ -51,7 +51,7 @@ fn each_record_has_its_own_format_and_result() {
     let entries = json!({"entries": [{"id": "x", "partition_id": 4}, {"id": "y", "value": {"type": "JSON", "data": 0}}]});
     let batch = proxy.send(&format!("{line}:batch"), "", entries, 207);
     assert_eq!(json!([batch["failures"][0]["id"], batch["successes"][0]["offset"]]), json!(["x", 3]));
-    // The first record's old timestamp rolls the segment, and a fetch reads only one segment.
+    // Poll until all records have arrived: the first record's old timestamp rolls the segment, and a fetch reads only one segment.
     let instance = proxy.subscribe("a", "binary");
     let mut values = Vec::new();
     headwater_testkit::wait_for("four records", || {

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::{Registration, SubjectVersion};
 use crate::{Error, Reference, Result, SchemaText};
 
-/// Each response has some of these members, depending on the request and on the registry's version.
+/// A registry response that describes a schema. Which fields are present depends on the request and on the registry's version.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct SchemaBody {
@@ -68,7 +68,7 @@ impl SchemaBody {
     }
 }
 
-/// Old registries refuse members that they do not know, so defaults are left out.
+/// Serializes a schema as a request body. Fields with default values are omitted, because old registries reject unknown fields.
 pub(super) fn request(schema: &SchemaText) -> String {
     let mut body = json!({"schema": schema.text});
     if schema.format != SchemaType::Avro {

@@ -32,7 +32,8 @@ use crate::{Error, Result};
 /// | `missing.id.cache.ttl.sec` | 0 | how long an unknown id is not requested again |
 /// | `latest.cache.ttl.sec` | -1 | how long a serializer keeps the latest version of a subject; -1 is forever |
 ///
-/// Each may have the prefix `schema.registry.`. Other settings are ignored, so a producer's properties can be passed whole.
+/// Each setting name may have the prefix `schema.registry.`. Unknown settings are ignored, so a producer's whole configuration can be
+/// passed.
 #[derive(Clone)]
 #[must_use]
 pub struct Builder {
@@ -164,7 +165,7 @@ impl Builder {
         }
     }
 
-    /// Settings without the prefix are those of the Kafka client beside this one, and do not apply.
+    /// Builds the TLS connector from `schema.registry.ssl.*`. Unprefixed `ssl.*` settings belong to the Kafka client and are ignored.
     fn tls(&self) -> Result<TlsConnector> {
         let text = |name: &str| {
             self.properties.get(&format!("schema.registry.{name}")).map(|it| it.trim().to_owned())

@@ -1,5 +1,5 @@
-//! One request, with failover and retries. Requests are rare, so each has a thread and a connection of its own: callers
-//! need no particular executor, and no request fails on a connection that went stale.
+//! Sends HTTP requests with failover and retries. Requests are rare, so each uses its own thread and connection; this works with any
+//! async executor and avoids stale connections.
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::{Error, Result};
 
 const MAX_RETRY_WAIT: Duration = Duration::from_secs(20);
 
-/// The kind of server, for headers and messages.
+/// Identifies the HTTP service being called: its name for error messages, and its media type for request headers.
 #[derive(Clone, Copy)]
 pub(super) struct Api {
     pub name: &'static str,
@@ -88,7 +88,7 @@ impl Http {
                     () = sender.closed() => {}
                 }
             });
-            // A name lookup cannot be cancelled.
+            // Shut the runtime down without waiting, because a pending DNS lookup cannot be cancelled.
             runtime.shutdown_background();
         };
         let _detached = std::thread::Builder::new().name("registry-client".to_owned()).spawn(work);

@@ -1,4 +1,4 @@
-//! The registry client's TLS and authentication, for the JSON API of another service, such as Kafka Connect.
+//! A client for the JSON API of another service, such as Kafka Connect, that reuses the schema registry client's TLS and authentication.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use super::bodies::path_segment;
 use super::http::Http;
 use crate::{Error, Result};
 
-/// Made by [`super::Builder::build_json`].
+/// An HTTP client for another service's JSON API, with the registry client's settings. Created by [`super::Builder::build_json`].
 pub struct JsonClient {
     http: Arc<Http>,
     threads: Arc<Semaphore>,

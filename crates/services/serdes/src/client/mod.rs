@@ -26,7 +26,7 @@ pub use json::JsonClient;
 pub use resolve::topic_subject;
 
 const MAX_CONCURRENT_REQUESTS: usize = 8;
-/// The cache knows the contexts of this many pairs of subject and id for each schema that it can hold.
+/// The capacity of the cache that maps a subject and schema id to a registry context, as a multiple of the schema cache's capacity.
 const SUBJECTS_PER_SCHEMA: usize = 16;
 
 /// A client of Headwater's schema registry, or of any other with Confluent's API. Clones share one cache.
@@ -50,7 +50,7 @@ struct Shared {
 pub struct Registration {
     /// The schema's id in this registry.
     pub id: i32,
-    /// Registries before version 8 have no GUIDs.
+    /// The schema's GUID; `None` for registries before version 8.
     pub guid: Option<[u8; 16]>,
 }
 
@@ -169,7 +169,7 @@ impl RegistryClient {
 
     /// The latest version of every subject that starts with `prefix`.
     pub async fn latest_versions(&self, prefix: &str) -> Result<Vec<SubjectVersion>> {
-        // Confluent's registry limits a listing to 1,000 schemas.
+        // Fetch in pages, because Confluent's registry limits a listing to 1,000 schemas.
         const PAGE: usize = 1000;
         let filter = if prefix.is_empty() {
             String::new()
@@ -181,7 +181,7 @@ impl RegistryClient {
             let path = format!("/schemas?latestOnly=true&offset={}&limit={PAGE}{filter}", all.len());
             let page = self.get::<Vec<SchemaBody>>(path).await?.into_iter().map(SchemaBody::subject_version);
             let page = page.collect::<Result<Vec<_>>>()?;
-            // A registry without paging sends the first page again.
+            // Stop if the first page is returned again, which means that the registry does not support paging.
             if page.first() == all.first() {
                 return Ok(all);
             }
@@ -215,7 +215,8 @@ impl RegistryClient {
         self.call::<SchemaBody>(Method::POST, path, bodies::request(schema)).await?.subject_version()
     }
 
-    /// The registry's reasons to refuse this registration; none if it would accept it.
+    /// Checks a schema's compatibility with a subject without registering it. Returns the registry's incompatibility messages, or an
+    /// empty list if it is compatible.
     pub async fn check(&self, subject: &str, schema: &SchemaText, normalize: bool) -> Result<Vec<String>> {
         let path = format!(
             "/compatibility/subjects/{}/versions?verbose=true&normalize={normalize}",

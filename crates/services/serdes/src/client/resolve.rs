@@ -1,6 +1,7 @@
 //! From an id or a text to a parsed schema: fetches its references, and caches the result.
 //!
-//! Ids count from 1 in each context of a registry, and a record does not name its context. The registry finds it from the subject.
+//! Schema ids are unique only within a registry context, and a record does not include its context. Lookups by id therefore pass the
+//! subject, from which the registry determines the context.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -41,13 +42,13 @@ impl RegistryClient {
         self.schema_in("", id).await
     }
 
-    /// The schema that `id` means in the context where `subject` has it, or else in the context that `subject` names. For a record,
-    /// the subject is usually its [`topic_subject`]. A cached schema needs no request.
+    /// Looks up a schema by `id` in the schema context in which `subject` uses that id, falling back to the context in the subject's
+    /// name. For a record, the subject is usually its [`topic_subject`]. A cached schema needs no request.
     pub async fn schema_in(&self, subject: &str, id: SchemaId) -> Result<Arc<ResolvedSchema>> {
         let key = (subject.to_owned(), id);
         match self.0.contexts.get(&key).and_then(|context| self.0.schemas.get(&(context, id))) {
             Some(cached) => cached,
-            // Boxed, so that the future of a cache hit stays small.
+            // Box the future of a cache miss, so that it does not enlarge the future of a cache hit.
             None => Box::pin(self.fetch_unless_missing(key)).await,
         }
     }
@@ -72,7 +73,7 @@ impl RegistryClient {
             SchemaId::Id(id) => self.get_by_id(&format!("/schemas/ids/{id}"), subject).await?,
             SchemaId::Guid(_) => self.get(format!("/schemas/guids/{id}")).await?,
         };
-        // If the response names no subject, the context is unknown, and no other subject may share the entry.
+        // If the response names no subject, the schema's context is unknown, so cache the schema for the requested subject only.
         let context: Arc<str> = body.subject.as_deref().map_or(subject, context_of).into();
         self.0.contexts.insert((subject.to_owned(), id), Arc::clone(&context), 0);
         let key = (context, id);
@@ -88,7 +89,8 @@ impl RegistryClient {
         outcome
     }
 
-    /// A record's schema need not be in its topic's subject. If a registry requires that, the default context is asked instead.
+    /// Requests a resource by schema id, with `subject` to select the context. In the default context, a 404 is retried without it,
+    /// because a record's schema need not be in its topic's subject.
     pub(super) async fn get_by_id<T: DeserializeOwned>(&self, path: &str, subject: &str) -> Result<T> {
         if !subject.is_empty() {
             match self.get(format!("{path}?subject={}", path_segment(subject))).await {
@@ -104,7 +106,7 @@ impl RegistryClient {
         self.resolve_in("", schema).await
     }
 
-    /// As [`Self::resolve`], with the references in the context of `subject`.
+    /// Parses a schema like [`Self::resolve`], and looks up its references in the context of `subject`.
     pub async fn resolve_in(&self, subject: &str, schema: SchemaText) -> Result<Arc<ResolvedSchema>> {
         let dependencies = self.dependencies(subject, &schema.references).await?;
         Ok(Arc::new(ResolvedSchema::new(schema, &dependencies)?))

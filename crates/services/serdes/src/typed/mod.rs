@@ -1,4 +1,4 @@
-//! Serializers for Rust types: what is the same in all formats.
+//! The format-independent part of the serializers for Rust types.
 
 #[cfg(feature = "avro")]
 pub mod avro;
@@ -50,7 +50,7 @@ mod sealed {
         /// Appends a record of the type's own schema.
         fn write(&self, own: &RecordCodec, value: &Self::Value, out: &mut Vec<u8>) -> Result<()>;
 
-        /// `writer` is the codec of the record, which is from `schema`.
+        /// Deserializes a record into the Rust type. `schema` is the record's writer schema, and `writer` is its codec.
         fn read(
             &self,
             own: &super::OwnSchema,
@@ -59,7 +59,8 @@ mod sealed {
             record: &[u8],
         ) -> Result<Self::Value>;
 
-        /// A shortcut for a record of the type's own schema. `None` leaves the record to [`Mapping::read`].
+        /// A fast path for decoding a record that was written with the Rust type's own schema. Return `None` to fall back to
+        /// [`Mapping::read`].
         fn read_own(&self, _record: &[u8]) -> Option<Self::Value> {
             None
         }
@@ -93,9 +94,9 @@ impl OwnSchema {
 
 /// The serializer and deserializer of one Rust type. Use it under the names `AvroSerde`, `JsonSerde` and `ProtobufSerde`.
 ///
-/// It is a format of an [`AsyncTopic`](headwater_client::typed::AsyncTopic). It is also a format of a
-/// [`TypedTopic`](headwater_client::typed::TypedTopic), with three limits: a request to the registry blocks the thread,
-/// there are no headers, and a failure of the registry looks like a record that does not fit.
+/// A serde can be the key or value format of an [`AsyncTopic`](headwater_client::typed::AsyncTopic). It also works with a
+/// [`TypedTopic`](headwater_client::typed::TypedTopic), with three limits: registry requests block the thread, record headers are
+/// unavailable, and a registry failure is reported as an invalid record.
 pub struct Serde<M> {
     client: RegistryClient,
     mapping: Arc<M>,
@@ -103,11 +104,13 @@ pub struct Serde<M> {
     settings: Settings,
     /// The cached writers, one set for values and one for keys.
     writers: Arc<[Writers; 2]>,
-    /// A lock-free cache of the first few topics and schema id prefixes that were seen with the Rust type's own schema.
+    /// A lock-free cache of the first few pairs of topic and wire-format schema id prefix that are known to refer to the schema derived
+    /// from the Rust type.
     own_prefixes: Arc<[OnceLock<OwnPrefix>; MAX_OWN_PREFIXES]>,
 }
 
-/// The magic byte and the id of the type's own schema. In another topic the same id can be of another context.
+/// The cached wire-format prefix (magic byte and schema id) of the Rust type's own schema. It applies to one topic only, because in
+/// another topic the same id may belong to a different schema context.
 struct OwnPrefix {
     topic: String,
     part: Part,
@@ -115,7 +118,8 @@ struct OwnPrefix {
 }
 
 struct Writers {
-    /// The first topic whose writer does not expire. Most serializers have only one, and find it without a lock.
+    /// The first topic that was serialized with a non-expiring schema id, and its writer. Most serializers use only one topic, and can
+    /// then skip the locked cache.
     first: OnceLock<(String, Arc<Writer>)>,
     by_topic: Cache<String, Arc<Writer>>,
 }
@@ -132,7 +136,7 @@ struct Settings {
 
 struct Writer {
     encoder: Encoder,
-    /// The registered schema is not the type's own.
+    /// Whether the registered schema differs from the Rust type's own, so that values must be converted to it or checked against it.
     converts: bool,
     expires: Option<Instant>,
     /// The size of the last record, as a guess for the next.
@@ -194,7 +198,8 @@ impl<M: Mapping> Serde<M> {
         self.changed(|settings| settings.placement = placement)
     }
 
-    /// Which schema is written; by default the type's own, which is registered.
+    /// Selects the schema that records are serialized with. By default it is the Rust type's own schema, which is registered
+    /// automatically.
     #[must_use]
     pub fn schema_selection(self, selection: SchemaSelection) -> Self {
         self.changed(|settings| settings.selection = selection)
@@ -303,7 +308,8 @@ impl<M: Mapping> Serde<M> {
         })
     }
 
-    /// The type's schema with references to its imports, whose subjects are their paths.
+    /// Returns the Rust type's schema with a registry reference for each imported file. An import is looked up, or registered, under its
+    /// path as the subject name.
     async fn with_references(&self) -> Result<SchemaText> {
         let mut known: Vec<Reference> = Vec::new();
         let text = |text: &str, imports: &[String], known: &[Reference]| SchemaText {
@@ -324,7 +330,8 @@ impl<M: Mapping> Serde<M> {
         Ok(text(self.own.schema.parsed().canonical(), &self.own.imports, &known))
     }
 
-    /// Reads a record of the type's own schema without looking that schema up.
+    /// The fast path for a record that was written with the Rust type's own schema, which needs no registry lookup. `None` for any other
+    /// record.
     #[inline]
     fn read_own(&self, field: Field<'_>, bytes: &[u8]) -> Option<M::Value> {
         self.mapping.read_own(bytes.strip_prefix(self.own_prefix(field)?)?)

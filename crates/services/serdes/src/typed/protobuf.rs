@@ -12,7 +12,7 @@ use super::sealed::ImportedFile;
 use super::{Mapping, OwnSchema, Serde, unfit};
 use crate::{Error, RegistryClient, ResolvedSchema, Result, SchemaText};
 
-/// Every registry knows the files in these directories.
+/// The path prefixes of Protobuf imports that are built into every schema registry, and so are not registered as references.
 const WELL_KNOWN: [&str; 3] = ["google/protobuf/", "google/type/", "confluent/"];
 
 /// Writes and reads the messages of one prost type. A record of a message with another name is refused.
@@ -47,7 +47,7 @@ impl<T: Message + Default> ProtobufSerde<T> {
     }
 }
 
-/// The text of a file. Adds the files that it imports to `files`.
+/// Converts a Protobuf file descriptor to schema text, and adds the files that it imports to `files`.
 fn describe(file: &FileDescriptor, files: &mut Vec<ImportedFile>) -> Result<ImportedFile> {
     let mut imports = Vec::new();
     for import in file.dependencies().filter(|it| !WELL_KNOWN.iter().any(|path| it.name().starts_with(path)))

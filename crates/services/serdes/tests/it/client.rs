@@ -55,7 +55,7 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
                 registration
             );
             let schema = writer.resolve(order).await.unwrap();
-            // The second encoder must remove the header of the first.
+            // Reuse the headers, to check that the prefix encoder removes the schema id header that the header encoder added.
             let mut headers = Vec::new();
             for (placement, header_count) in [(IdPlacement::Header, 1), (IdPlacement::Prefix, 0)] {
                 let encoder =

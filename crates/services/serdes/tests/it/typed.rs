@@ -43,7 +43,8 @@ fn avro_records_are_resolved_through_an_evolution_and_a_refusal() {
     let first = old.serialize("orders", &tea()).unwrap();
     assert_eq!(first, b"\0\0\0\0\x01\x06tea\x04");
     assert_eq!(lookup.serialize("orders", &tea()).unwrap(), first);
-    // The second record takes the shortcut for the type's own schema, which the later ones of another id must not.
+    // Deserialize twice, so that the second call takes the fast path for the type's own schema. Later records with another schema id must
+    // not take it.
     assert_eq!([(); 2].map(|()| old.deserialize("orders", &first)), [Ok(tea()), Ok(tea())]);
     assert!(old.deserialize("orders", &[b"\0\0\0\0\x63", &first[5..]].concat()).is_err());
     assert_eq!(old.serialize("returns", &tea()).unwrap(), first);

@@ -11,7 +11,7 @@ use headwater_client::messages::streams_group_heartbeat_response::EndpointToPart
 pub struct TaskId {
     /// The index of the subtopology.
     pub subtopology: usize,
-    /// The partition of its input topics.
+    /// The partition number that the task reads in each of its input topics.
     pub partition: i32,
 }
 
@@ -31,7 +31,8 @@ pub(crate) enum Role {
 
 pub(crate) type Assignment = BTreeSet<(TaskId, Role)>;
 
-/// Adds the tasks of a response. Subtopologies that are not among the first `subtopologies` belong to another topology.
+/// Adds one subtopology's tasks from a heartbeat response to `assignment`. Ignores ids outside `0..subtopologies`, because they belong to
+/// a different topology.
 pub(crate) fn add_tasks(
     assignment: &mut Assignment,
     subtopologies: usize,

@@ -1,7 +1,8 @@
-//! What the library appends to the metadata of a committed offset: the identity of the logs to which the offset belongs.
+//! The data that the Streams library appends to a committed offset's metadata, to identify the cluster, input topic and changelogs that
+//! the offset belongs to.
 //!
-//! The bytes are a version (1), a hash of the cluster id (4), the input's topic id (16) and the task's count of unusable records (8).
-//! For each changelog, a hash of its name (4) and its topic id (16) follow.
+//! The layout of the appended offset metadata, with sizes in bytes: version (1), cluster id hash (4), input topic id (16), the task's
+//! count of unusable records (8), and for each changelog its name hash (4) and topic id (16).
 
 use headwater_client::Uuid;
 use headwater_client::admin::CommittedOffset;
@@ -9,7 +10,8 @@ use headwater_records::partitioner::partition_for_key;
 use headwater_topology::OffsetMetadata;
 
 const VERSION: u8 = 1;
-/// Keeps the metadata within the default of `offset.metadata.max.bytes`.
+/// The maximum number of changelog topic ids in a committed offset's metadata, which keeps it within the default
+/// `offset.metadata.max.bytes`.
 const MAX_CHANGELOGS: usize = 48;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -30,7 +30,7 @@ fn wire_subtopology(id: usize, subtopology: &Subtopology, defaults: &TopicDefaul
         source_topic_regex: Vec::new(),
         repartition_source_topics: indexes(&repartition_names, group),
     };
-    // The coordinator derives the partition count of a changelog, and refuses a given one.
+    // Send no partition counts for changelog topics: the coordinator derives them, and rejects explicit ones.
     let mut state_changelog_topics = topic_infos(&subtopology.changelog_topics, defaults);
     state_changelog_topics.iter_mut().for_each(|topic| topic.partitions = 0);
     wire::Subtopology {

@@ -74,7 +74,7 @@ pub(crate) struct Member {
     target_is_new: bool,
     /// The tasks that the thread may have open.
     held: Assignment,
-    /// A heartbeat had no response, which may have carried an assignment.
+    /// Whether a heartbeat response was lost, so that the member may have missed an assignment.
     missed_response: bool,
     describe_is_due: bool,
     due_ms: u64,
@@ -90,12 +90,13 @@ pub(crate) struct Member {
     source_missing_since_ms: Option<u64>,
 }
 
-/// When to send task offsets. Apache Kafka 4.3 refuses them.
+/// Tracks when the member next reports its task offsets in a heartbeat, and whether the coordinator rejects such reports, as Apache Kafka
+/// 4.3 does.
 #[derive(Debug, Default)]
 struct OffsetReports {
     refused: bool,
     in_flight: bool,
-    /// 0 while the coordinator has no offsets of this member, as after a failover.
+    /// The interval between reports of task offsets; 0 while the coordinator has none for this member, as after a failover.
     interval_ms: u64,
     sent_ms: u64,
     sent: Option<TaskOffsets>,
@@ -130,7 +131,7 @@ impl Member {
         &self.join.member_id
     }
 
-    /// The epoch with which offsets may be committed.
+    /// The member epoch to send with offset commits; `None` while the member is not in the group.
     pub(crate) fn epoch(&self) -> Option<i32> {
         match self.phase {
             Phase::Joined { epoch } => Some(epoch),
@@ -250,7 +251,7 @@ impl Member {
         request.warmup_tasks = Some(task_ids(&owned, Role::Warmup));
         request.endpoint_information_epoch = self.endpoint_epoch;
         request.task_offsets = self.offsets.report(now_ms, self.phase == Phase::Joining, task_offsets);
-        // The response schedules the next heartbeat, unless the stream thread requests one meanwhile.
+        // Leave the next heartbeat unscheduled until the response arrives or the stream thread requests one.
         self.due_ms = u64::MAX;
         self.heartbeat_sent_ms = now_ms;
         request
@@ -295,7 +296,7 @@ impl Member {
         }
     }
 
-    /// Takes the active, standby and warm-up tasks of the coordinator.
+    /// Stores the active, standby and warm-up tasks from the coordinator as this member's target assignment.
     fn assign<'a>(&mut self, lists: [impl Iterator<Item = (&'a str, &'a [i32])>; 3]) {
         let subtopologies = self.join.topology.as_ref().map_or(0, |topology| topology.subtopologies.len());
         let mut target = Assignment::new();
@@ -378,7 +379,8 @@ impl Member {
         (self.target_is_new, self.missed_response, self.describe_is_due) = (false, false, false);
     }
 
-    /// The result of [`Step::Describe`]. If it lacks this member in its epoch, the step is repeated after the next heartbeat.
+    /// Takes this member's task assignment from the group description requested by [`Step::Describe`]. If the member is not listed with
+    /// its current epoch, the request is repeated after the next heartbeat.
     pub(crate) fn on_description(&mut self, group: Option<&DescribedGroup>) {
         self.describe_is_due = false;
         let mut members = group.into_iter().flat_map(|group| &group.members);

@@ -1,4 +1,4 @@
-//! Rules without IO or clocks.
+//! State machines and protocol logic of the Streams runtime, without I/O or clocks.
 
 pub(crate) mod assignment;
 pub(crate) mod commit;

@@ -34,7 +34,7 @@ pub struct Location {
     pub partition: i32,
     /// The instance with the active task, if it advertises an endpoint.
     pub active: Option<Endpoint>,
-    /// The instances with a standby.
+    /// The endpoints of the application instances that have a standby replica of the store partition.
     pub standbys: Vec<Endpoint>,
 }
 
@@ -105,7 +105,7 @@ impl StoreReader {
         Ok(Location { partition, active, standbys })
     }
 
-    /// Where each partition is.
+    /// The active and standby instances that host each partition of the store.
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`] until the input topics exist.
@@ -117,7 +117,8 @@ impl StoreReader {
         Ok(self.partitions(None)?.into_iter().map(location).collect())
     }
 
-    /// About `max_bytes` of a partition of this instance. The first cursor is empty. Each page sees the commits before it.
+    /// Reads about `max_bytes` of entries from a local partition of the store. Pass an empty `cursor` for the first page. Each page
+    /// reflects the commits made before it is read.
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`] if the partition is elsewhere or is being restored.

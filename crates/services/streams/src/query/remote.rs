@@ -13,7 +13,7 @@ use crate::instance::Instance;
 use crate::machine::assignment::Endpoint;
 
 pub(super) const MAX_RESPONSE_BYTES: usize = 64 << 20;
-/// A frame's buffer grows by at most this much before the bytes have arrived.
+/// The step by which a frame's read buffer grows, so that a false length prefix cannot cause a large allocation.
 const READ_CHUNK_BYTES: usize = 64 << 10;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const IDLE_CONNECTIONS_PER_ENDPOINT: usize = 8;

@@ -71,7 +71,7 @@ pub(crate) async fn accept(instance: &Arc<Instance>, listener: Listener) {
     }
 }
 
-/// Ends with the connection, after an invalid request, or when the connection is idle.
+/// Serves interactive queries on one connection, until it closes, sends an invalid request or becomes idle.
 async fn serve(instance: &Instance, connection: Incoming) -> io::Result<()> {
     let (runtime, timed_out) = (&instance.runtime, |_| io::ErrorKind::TimedOut);
     let stream = connection.open(runtime)?;
@@ -94,12 +94,12 @@ async fn serve(instance: &Instance, connection: Incoming) -> io::Result<()> {
 }
 
 fn respond(instance: &Instance, caller: &Caller<'_>, request: &Request) -> Result<Vec<Entry>> {
-    // A stale endpoint may have been taken over by another application.
+    // Reject queries for another application, whose stale endpoint may now point to this instance.
     if caller.application_id != instance.topology.application_id().as_bytes() {
         return Err(Error::new(ErrorKind::Unavailable, "it belongs to another application"));
     }
     let secret = instance.config.queries.secret.as_bytes();
-    // The time of the comparison does not depend on where the secrets differ.
+    // Compare the shared secret in constant time, to prevent timing attacks.
     let difference = secret.iter().zip(caller.secret).fold(0, |bits, (a, b)| bits | (a ^ b));
     if secret.len() != caller.secret.len() || std::hint::black_box(difference) != 0 {
         return Err(Error::new(ErrorKind::Config, "its query.secret is not that of this instance"));

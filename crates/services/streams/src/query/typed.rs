@@ -36,19 +36,19 @@ impl<K: Data, V: Data> TableReader<K, V> {
         TableReader { store, types: PhantomData }
     }
 
-    /// As [`StoreReader::local`].
+    /// Restricts queries to this instance's stores; see [`StoreReader::local`].
     #[must_use]
     pub fn local(self) -> Self {
         TableReader::new(self.store.local())
     }
 
-    /// As [`StoreReader::allow_standby`].
+    /// Lets queries read standby replicas, which may lag; see [`StoreReader::allow_standby`].
     #[must_use]
     pub fn allow_standby(self) -> Self {
         TableReader::new(self.store.allow_standby())
     }
 
-    /// As [`StoreReader::partition`].
+    /// Restricts queries to one partition; see [`StoreReader::partition`].
     #[must_use]
     pub fn partition(self, partition: i32) -> Self {
         TableReader::new(self.store.partition(partition))
@@ -62,7 +62,7 @@ impl<K: Data, V: Data> TableReader<K, V> {
         Ok((self.store.spec().decode_key(&entry.key)?, self.store.spec().decode_value(&entry.value)?))
     }
 
-    /// As [`StoreReader::locate`].
+    /// The partition of a key and the instances that host it; see [`StoreReader::locate`].
     pub fn locate(&self, key: impl Into<K>) -> Result<Location> {
         self.store.locate(&self.encode(key)?)
     }
@@ -97,7 +97,7 @@ impl<K: Data, V: Data> TableReader<K, V> {
         self.windowed(Query::Windows { key: Some(self.encode(key)?), from_ms, to_ms }).await
     }
 
-    /// As [`TableReader::windows`], for all keys.
+    /// The windows of all keys in a time range, selected as in [`TableReader::windows`].
     pub async fn all_windows(&self, from_ms: i64, to_ms: i64) -> Result<Vec<WindowedValue<K, V>>> {
         self.windowed(Query::Windows { key: None, from_ms, to_ms }).await
     }

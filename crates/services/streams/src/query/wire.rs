@@ -43,7 +43,7 @@ pub enum Query {
 }
 
 impl Query {
-    /// The key that selects one partition.
+    /// The record key of a single-key query, which determines the partition to read; `None` if the query spans all partitions.
     pub(super) fn key(&self) -> Option<&[u8]> {
         match self {
             Query::Get { key } => Some(key),

@@ -13,7 +13,8 @@ use super::{Lease, StoreStatus};
 /// The memory of a buffered write beyond its key and value: two allocations and its share of a tree node.
 const ENTRY_OVERHEAD_BYTES: usize = 72;
 
-/// A key and its value; `None` is a deletion. A commit moves a `Slice` into the database without a copy.
+/// A store's uncommitted writes by key; `None` is a deletion. Values are `Slice`s, so that a commit moves them into the database without
+/// copying.
 type Writes = BTreeMap<Box<[u8]>, Option<Slice>>;
 /// A range of store keys, whose end is exclusive.
 type KeyRange = (Box<[u8]>, Box<[u8]>);
@@ -48,7 +49,7 @@ impl BufferedStore {
         BufferedStore { lease, changes: Changes::default(), uncommitted_bytes: 0, filter: None, checkpoint }
     }
 
-    /// From now on, a window store on disk skips the reads that cannot find anything there.
+    /// Enables the [`WindowFilter`] of an on-disk window store, which avoids disk reads for windows that cannot exist.
     pub(crate) fn enable_filter(&mut self, spec: &StoreSpec) -> Result<(), headwater_topology::Error> {
         if self.lease.store.is_on_disk() {
             self.filter = WindowFilter::open(spec, &*self.lease.store)?;
@@ -68,7 +69,7 @@ impl BufferedStore {
         self.lease.set_status(status);
     }
 
-    /// Stores the changes and the checkpoint, and makes them visible to queries.
+    /// Writes the buffered changes and the checkpoint to the underlying state store, which makes the changes visible to queries.
     pub(crate) fn commit(&mut self) -> Result<(), StoreError> {
         if self.uncommitted_bytes == 0 && self.checkpoint == self.lease.store.checkpoint() {
             return Ok(());
@@ -198,7 +199,8 @@ impl Store for BufferedStore {
         for (key, value) in self.changes.writes.extract_if(from.clone()..to.clone(), |_, _| true) {
             self.uncommitted_bytes -= key.len() + value.map_or(0, |value| value.len()) + ENTRY_OVERHEAD_BYTES;
         }
-        // Ranges that touch are merged, which keeps the list short: expiry deletes ever longer prefixes.
+        // Merge the deleted key range with those that overlap or adjoin it. This keeps the list short, because expiry repeatedly deletes
+        // a growing prefix.
         let (first, last) = (from.clone(), to.clone());
         for (start, end) in
             self.changes.deleted_ranges.extract_if(.., |(start, end)| *start <= last && first <= *end)

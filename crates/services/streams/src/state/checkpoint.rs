@@ -7,7 +7,7 @@ use headwater_client::Uuid;
 /// The position of a store in its changelog, or of a global table in its topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Checkpoint {
-    /// Offsets mean nothing in a topic that was deleted and created again.
+    /// The id of the topic to which the offsets belong. They are invalid if the topic was recreated.
     pub(crate) topic_id: Uuid,
     /// The next offset to restore, by partition.
     pub(crate) offsets: BTreeMap<i32, i64>,

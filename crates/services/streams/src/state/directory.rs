@@ -53,7 +53,8 @@ impl Directory {
     }
 }
 
-/// An unreadable id is replaced: the instance then joins as a new process, which only delays its first assignment.
+/// Reads the process id from its file, or writes a new one if it is missing or invalid. The instance then joins as a new process, which
+/// only delays its first assignment.
 fn read_or_write_process_id(path: &Path, new_process_id: Uuid) -> io::Result<Uuid> {
     match fs::read(path) {
         Ok(bytes) => match String::from_utf8_lossy(&bytes).trim().parse() {

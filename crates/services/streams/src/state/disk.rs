@@ -31,20 +31,21 @@ pub(super) const MAX_KEY_BYTES: usize = u16::MAX as usize - 4;
 const FORMAT_VERSION: u8 = 1;
 const STORES: &[u8] = b"\0\0\0\0s";
 const GARBAGE: &[u8] = b"\0\0\0\0g";
-/// Small memtables save memory, and merging more of them at once makes up for the extra compactions.
+/// The memtable size limit. It is small to save memory; merging more tables at once offsets the extra compactions.
 const MEMTABLE_BYTES: u64 = 10 << 20;
 /// The number of level 0 tables that triggers a compaction. fjall throttles writes at 20 or more.
 const LEVEL_0_TABLES: u8 = 16;
 const TABLE_BYTES: u64 = 32 << 20;
-/// fjall's first worker passes compactions on, and spins while all others are busy. With two workers that took a fifth of the CPU time.
+/// The number of fjall background threads. The first hands compactions to the others and spins while they are all busy, which took a
+/// fifth of the CPU time with two threads.
 const WORKER_THREADS: usize = 4;
-/// The smallest limit that fjall accepts. The journal is replayed at a start.
+/// The journal size limit. It is the smallest that fjall accepts, because the journal is replayed at startup.
 const JOURNAL_BYTES: u64 = 64 << 20;
 const DELETES_PER_BATCH: usize = 4_096;
 
 pub(super) struct Database {
     pub(super) fjall: fjall::Database,
-    /// After a failed write, fjall refuses all writes until it is opened again.
+    /// Whether a write has failed. fjall then rejects all writes until the database is reopened.
     pub(super) has_failed: AtomicBool,
 }
 
@@ -205,7 +206,7 @@ impl Disk {
         Ok((Arc::new(Disk { database: Arc::clone(database), keyspace, numbers: Mutex::new(numbers) }), found))
     }
 
-    /// The number of a new, empty store.
+    /// Allocates an unused number that identifies a new state store on disk.
     pub(super) fn allocate(&self) -> u32 {
         let mut numbers = lock(&self.numbers);
         numbers.highest += 1;
@@ -240,8 +241,8 @@ impl Disk {
         }
     }
 
-    /// Deleted ranges go first and in batches of their own, because an expired window segment can be of any size. A crash
-    /// in between leaves the old checkpoint without some entries whose deletion is committed.
+    /// Writes a store's changes and checkpoint. Range deletions go first, in separate batches, because an expired window segment can be
+    /// of any size. A crash in between leaves the old checkpoint without some entries whose deletion is committed.
     pub(super) fn commit(
         &self,
         id: &StoreId,
@@ -269,7 +270,7 @@ impl Disk {
         self.database.check_write(batch.commit())
     }
 
-    /// Deletes one batch of a range's first keys. Returns the last of them if more may follow.
+    /// Deletes up to `DELETES_PER_BATCH` keys from the start of a range. Returns the last deleted key if more may remain.
     fn delete_some(&self, range: (Bound<Vec<u8>>, Bound<Vec<u8>>)) -> Result<Option<Vec<u8>>, StoreError> {
         let (mut batch, mut last) = (self.database.fjall.batch(), None);
         for entry in self.keyspace.range(range).take(DELETES_PER_BATCH) {
@@ -296,7 +297,7 @@ impl Disk {
 
     /// Deletes one batch of the entries of removed stores. Returns whether there was any work.
     pub(super) fn collect_garbage(&self) -> Result<bool, StoreError> {
-        // A failed database stops an idle instance too, so that a shared database can be reopened.
+        // Report an earlier write failure here, so that even an idle instance stops and a shared database can be reopened.
         if self.database.has_failed.load(Ordering::Relaxed) {
             return Err(failed("a write was refused"));
         }

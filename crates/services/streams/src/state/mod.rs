@@ -32,10 +32,10 @@ pub(crate) use shared::SharedDatabase;
 
 use crate::error::Result;
 
-/// The partition of a global table's [`StoreId`].
+/// The reserved partition number in the [`StoreId`] of a global table.
 pub(crate) const GLOBAL: i32 = -1;
 
-/// A store partition. It does not name the subtopology, so that state survives a change of the topology.
+/// Identifies one partition of a state store. It omits the subtopology, so that local state survives a topology change.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct StoreId {
     pub(crate) name: String,
@@ -61,7 +61,7 @@ pub(crate) enum Storage<'a> {
 
 struct Slot {
     store: Arc<CommittedStore>,
-    /// `None` while no thread holds the store.
+    /// The state store's status; `None` while no stream thread holds the store.
     status: Option<StoreStatus>,
     /// When the cleanup first saw that no thread holds the store.
     unused_since_ms: Option<u64>,
@@ -73,7 +73,8 @@ impl Slot {
     }
 }
 
-/// The fields are dropped in this order: the database closes before the directory is unlocked.
+/// The process's state stores, database and state directory. The field order ensures that the database closes before the directory is
+/// unlocked.
 #[derive(Default)]
 struct Registry {
     slots: BTreeMap<StoreId, Slot>,
@@ -88,7 +89,7 @@ pub(crate) struct State {
     registry: Arc<Mutex<Registry>>,
 }
 
-/// Marks a store as held until it is dropped.
+/// A guard that marks a state store as in use until the guard is dropped.
 struct Lease {
     store: Arc<CommittedStore>,
     registry: Arc<Mutex<Registry>>,
@@ -167,7 +168,7 @@ impl State {
         Ok(Some(BufferedStore::new(lease)))
     }
 
-    /// The committed contents of a store that a thread holds.
+    /// Returns a state store's committed contents and status; `None` unless a stream thread has the store open.
     pub(crate) fn read(&self, id: &StoreId) -> Option<(Arc<CommittedStore>, StoreStatus)> {
         let registry = lock(&self.registry);
         let slot = registry.slots.get(id)?;
@@ -185,7 +186,7 @@ impl State {
             slot.status.is_none()
                 && now_ms.saturating_sub(*slot.unused_since_ms.get_or_insert(now_ms)) >= delay_ms
         };
-        // The lock is held throughout, so that no thread creates the store again before its old record is removed.
+        // Hold the registry lock while clearing the unused stores, so that no thread recreates a store before its removal is complete.
         for (id, slot) in lock(&self.registry).slots.extract_if(.., is_expired) {
             tracing::info!(store = %id.name, partition = id.partition, "removing an unused store");
             slot.store.clear()?;

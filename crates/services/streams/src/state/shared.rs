@@ -13,7 +13,8 @@ use super::directory::Directory;
 use super::disk::{Database, Disk, ExistingStore, OpenError, open_or_replace};
 use crate::error::{Error, ErrorKind, Result};
 
-/// An application id is part of topic names, so it cannot contain `@`.
+/// The name of the pool's state directory. It cannot collide with an application id, which is part of topic names and so cannot contain
+/// `@`.
 const DIRECTORY: &str = "@pool";
 const BLOCK_CACHE_BYTES: u64 = 64 << 20;
 
@@ -22,7 +23,7 @@ pub(crate) struct SharedDatabase {
     opened: Mutex<Option<OpenDatabase>>,
 }
 
-/// The database closes before its directory is unlocked.
+/// A pool's open state database. The field order ensures that it closes before its directory is unlocked.
 struct OpenDatabase {
     database: Arc<Database>,
     keyspaces: BTreeMap<String, Weak<Disk>>,
@@ -31,7 +32,7 @@ struct OpenDatabase {
 
 impl OpenDatabase {
     fn new(state_dir: &Path) -> Result<OpenDatabase> {
-        // Each application has its own process id, so this one is not used.
+        // Use a dummy process id for the pool's directory, because each application has its own.
         let directory = Directory::lock(state_dir, DIRECTORY, Uuid::ZERO)?;
         let path = directory.path.join("stores");
         let database = open_or_replace(&path, || Database::open(&path, BLOCK_CACHE_BYTES))?;
@@ -59,7 +60,7 @@ fn release_tables(keyspace: &Keyspace) -> std::result::Result<(), LsmError> {
     let tree = &keyspace.tree;
     let _no_flush = tree.get_flush_lock();
     tree.drop_range::<&[u8], _>(..)?;
-    // A queued flush would write a new table from the memtables.
+    // Clear the memtables, because a queued flush would otherwise write a new table file from them.
     tree.clear()?;
     // Drop the old LSM tree versions, which keep their table files open. No reader needs them any more.
     tree.get_version_history_lock().maintenance(keyspace.path(), SeqNo::MAX)
@@ -92,7 +93,8 @@ impl SharedDatabase {
         self.with_unused(application_id, |opened| opened.delete(application_id))
     }
 
-    /// Runs `work` on a database that accepts writes, and in which no instance uses the application's keyspace.
+    /// Runs `work` on the shared state database, provided that it is writable and that no running instance uses the keyspace of
+    /// `application_id`.
     fn with_unused<T>(
         &self,
         application_id: &str,

@@ -237,7 +237,7 @@ fn deleting_an_application_releases_its_tables() {
     headwater_testkit::eventually(tables, 0_usize);
 }
 
-/// The fixture has the files of a SQL server with a COUNT and a SUM, in hexadecimal.
+/// Opens a hex-encoded fixture of the state database that a SQL server wrote for a COUNT and a SUM aggregation.
 #[test]
 fn a_stored_shared_database_opens() {
     let directory = StateDir::new("stored-pool");

@@ -25,7 +25,7 @@ use crate::machine::assignment::TaskId;
 use crate::machine::commit::CommitInfo;
 use crate::state::{BufferedStore, StoreStatus};
 
-/// A task's turn ends after this time, or with this much output.
+/// A stream task yields to the other tasks after this time, or after `TURN_OUTPUT_BYTES` of output.
 pub(super) const TURN_TIME: Duration = Duration::from_millis(10);
 const TURN_OUTPUT_BYTES: usize = 1 << 20;
 /// The maximum number of records between two checks of a task's time and output limits.
@@ -41,13 +41,13 @@ struct Input {
     is_paused: bool,
     /// The offset of the last commit, or before the first one the offset at which the task started to read.
     committed: Option<CommittedOffset>,
-    /// Offsets that the consumer has not handed over yet.
+    /// The number of offsets in the input partition that the consumer has not yet passed to the task; `None` if unknown.
     lag: Option<i64>,
     info: CommitInfo,
-    /// The topic's partition count, if its keys are checked.
+    /// The input topic's partition count, set if the task verifies that each record's key hashes to its partition.
     hashed_partitions: Option<i32>,
-    /// After a discontinuity, the topic id that applies once the buffered records are processed. The input may then resume at a lower
-    /// offset.
+    /// Set after the input log was truncated or recreated: the topic id to use once the already buffered records are processed. Reading
+    /// may then resume at a lower offset.
     continues_in: Option<Uuid>,
 }
 
@@ -60,18 +60,20 @@ pub(super) struct ActiveTask {
     has_uncommitted_output: bool,
     /// Whether the offsets have to be committed even if they have not changed.
     pub(super) must_recommit: bool,
-    /// A task with state processes nothing before its first commit, so that it never has state without offsets.
+    /// Whether a stateful task still awaits its first offset commit. It processes nothing until then, so that it never has state without
+    /// committed offsets.
     awaits_first_commit: bool,
     has_run: bool,
     /// Unusable records that were found outside the topology and are not handled yet.
     unusable: Vec<UnusableRecord>,
     schema_wait: SchemaWait,
-    /// The record that fails the application. The commit stops before it.
+    /// The bad input record that makes the application fail. Offsets are committed only up to this record, so it is read again after a
+    /// restart.
     pub(super) failed_at: Option<Box<BadRecord>>,
     reported: TaskMetrics,
 }
 
-/// Runs code that calls the user's functions. After an error the task must be discarded.
+/// Runs code that calls the user's functions, and converts a panic into an error. After an error the stream task must be discarded.
 fn guarded<T>(id: TaskId, work: impl FnOnce() -> Result<T, TaskError>) -> Result<T> {
     match exempt(work) {
         Ok(outcome) => outcome.map_err(|error| Error::from(error).context(format_args!("task {id}"))),
@@ -80,7 +82,7 @@ fn guarded<T>(id: TaskId, work: impl FnOnce() -> Result<T, TaskError>) -> Result
 }
 
 impl ActiveTask {
-    /// `stores` are restored, and in the order of the subtopology.
+    /// Creates an active task from its restored state stores, given in the subtopology's order.
     pub(super) fn new(
         instance: &Instance,
         id: TaskId,
@@ -153,7 +155,8 @@ impl ActiveTask {
         self.inputs.iter().filter(|input| input.exists).map(|input| input.partition.clone())
     }
 
-    /// The consumer must have been assigned [`ActiveTask::partitions`]. Without a committed offset, `auto.offset.reset` applies.
+    /// Seeks the consumer to the task's committed offsets; without one, `auto.offset.reset` applies. It must already be assigned
+    /// [`ActiveTask::partitions`].
     pub(super) fn seek(&self, consumer: &Consumer) -> Result<()> {
         for input in &self.inputs {
             if let Some(CommittedOffset { offset, .. }) = input.committed {
@@ -166,7 +169,8 @@ impl ActiveTask {
         Ok(())
     }
 
-    /// Continues after a discontinuity, if it is in one of this task's inputs.
+    /// Repositions the consumer after a log discontinuity, such as a truncation or a recreated topic. Does nothing unless the partition
+    /// is an input of this task.
     pub(super) fn resume_after(&mut self, consumer: &Consumer, discontinuity: &Discontinuity) {
         let Some(input) = self.inputs.iter_mut().find(|it| it.partition == discontinuity.partition) else {
             return;
@@ -267,8 +271,8 @@ impl ActiveTask {
         Ok(None)
     }
 
-    /// The consumer does not fetch from a broker while one of its partitions has a full buffer. A task that waits for one input
-    /// therefore pauses its others, until it has processed what it has of them.
+    /// Pauses the inputs that have buffered records, until those are processed, while the task waits for another input. Otherwise one
+    /// full partition buffer would stop all fetches from its broker.
     fn pause_buffered_inputs(&mut self, consumer: &Consumer) -> Result<()> {
         for (index, input) in self.inputs.iter_mut().enumerate() {
             if !input.is_paused && self.task.buffered_records(index) > 0 {
@@ -294,7 +298,8 @@ impl ActiveTask {
         self.handle_unusable(instance, output).await?;
         self.has_run = true;
         let (mut has_consumed, began) = (false, instance.runtime.now());
-        // The steps double, so that slow user code is noticed early and fast code rarely reads the clock.
+        // Double the number of records between clock checks, so that slow user code is noticed early and fast code rarely reads the
+        // clock.
         let mut step = 1;
         while began >= self.schema_wait.retry_at
             && (self.has_buffered_records() || self.task.has_due_watermark())
@@ -337,7 +342,8 @@ impl ActiveTask {
     async fn handle_unusable(&mut self, instance: &Instance, output: &mut Output<'_>) -> Result<()> {
         for found in self.task.take_unusable().into_iter().chain(std::mem::take(&mut self.unusable)) {
             if unusable::decide(&instance.config, &found).is_break() {
-                // Unless deserialization failed, the record may have changed state, so the work before it cannot be committed.
+                // Fail without committing earlier work, because the record may already have changed state. Only a record that failed
+                // deserialization cannot have.
                 if found.cause != Cause::Unreadable {
                     return Err(Error::new(ErrorKind::BadRecord, found.to_string()));
                 }
@@ -384,7 +390,8 @@ impl ActiveTask {
             let written = outcome
                 .map_err(|error| Error::from(error).context(format_args!("task {} cannot write", self.id)))?;
             if let Some(index) = store {
-                // An unknown offset (-1) leaves the checkpoint behind, and a restore then applies some records again.
+                // Never move the checkpoint back for an unknown offset (-1). It then lags, and a restore reapplies some changelog
+                // records.
                 let next = self.store_mut(index).checkpoint.offsets.entry(written.partition).or_default();
                 *next = (written.offset + 1).max(*next);
             }
@@ -419,7 +426,7 @@ impl ActiveTask {
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<Offsets> {
-        // Flushing starts the processors, which may write state or need a global table.
+        // Do not flush a task that has not run yet: flushing starts its processors, which may write state or need a global table.
         if self.has_run {
             guarded(self.id, || self.task.flush(environment))?;
             self.send_output(instance, output).await?;

@@ -26,7 +26,8 @@ pub(super) struct TaskInput {
     pub(super) partition: TopicPartition,
     pub(super) exists: bool,
     pub(super) committed: Option<CommittedOffset>,
-    /// The metadata for the next offset commit. Its topic id is the one to which `committed` belongs.
+    /// The metadata to store with this input partition's next offset commit. It includes the id of the topic that the `committed` offset
+    /// refers to.
     pub(super) info: CommitInfo,
     pub(super) partition_count: i32,
 }
@@ -53,7 +54,7 @@ struct Offsets {
     changelogs: LogRanges,
 }
 
-/// A lookup that runs beside the thread's loop.
+/// A background task that looks up the offsets of opening tasks, concurrently with the stream thread's loop.
 struct Lookup {
     tasks: Vec<(TaskId, Role, Vec<BufferedStore>)>,
     result: oneshot::Receiver<Result<Offsets>>,
@@ -117,7 +118,8 @@ fn inconsistent(id: TaskId, problem: &str) -> Error {
 }
 
 impl Offsets {
-    /// Fails if the committed offset belongs to state that no longer exists.
+    /// Builds a task's input partition with its committed offset. If state checks are enabled, fails when a changelog topic was recreated
+    /// since that commit, because the task's state is lost.
     fn input(&self, instance: &Instance, id: TaskId, partition: TopicPartition) -> Result<TaskInput> {
         let topic = self.topics[&partition.topic];
         let mut committed = self.committed.get(&partition).cloned();
@@ -140,7 +142,7 @@ impl Offsets {
             }
             changelogs.push(current);
         }
-        // Deleting a topic deletes its committed offsets.
+        // Deleting a topic deletes its committed offsets, so read a recreated source topic from offset 0.
         let is_source =
             instance.topology.subtopologies()[id.subtopology].source_topics.contains(&partition.topic);
         let is_recreated =
@@ -160,7 +162,8 @@ impl Offsets {
 }
 
 impl RestoredTask {
-    /// A task commits its offsets before its first record, so state without offsets means that they were lost.
+    /// Fails if the task has state in a store with a changelog but no committed offsets. A task commits offsets before its first record,
+    /// so they must have been lost.
     pub(super) fn check_offsets(&self, instance: &Instance) -> Result<()> {
         if !instance.config.checks_state || self.inputs.iter().any(|input| input.committed.is_some()) {
             return Ok(());
@@ -191,7 +194,7 @@ impl Opening {
         Opening { instance, thread, admin, consumer, waiting, lookup: None, restoring: Vec::new() }
     }
 
-    /// Keeps or starts these tasks, and closes the others.
+    /// Applies a new assignment: tasks that are still assigned keep restoring, new ones are queued for opening, and the rest are closed.
     pub(super) fn assign(&mut self, mut tasks: Assignment) {
         self.restoring.retain(|task| tasks.remove(&(task.id, task.role)));
         (self.waiting, self.lookup) = (tasks, None);
@@ -203,7 +206,7 @@ impl Opening {
         self.consumer.assign(stores.flat_map(RestoringStore::partitions).collect());
     }
 
-    /// Each task with its state and, if it is known, its lag.
+    /// The tasks that this thread is opening or restoring, each with its state and, if known, its changelog lag.
     pub(super) fn tasks(&self) -> impl Iterator<Item = (TaskId, TaskState, Option<i64>)> {
         let looked_up = self.lookup.iter().flat_map(|lookup| &lookup.tasks).map(|(id, role, _)| (*id, *role));
         let unknown = self.waiting.iter().copied().chain(looked_up).map(|(id, role)| (id, role, None));
@@ -213,7 +216,8 @@ impl Opening {
         unknown.chain(known).map(move |(id, role, lag)| (id, state(role), lag))
     }
 
-    /// Does what can be done without waiting. Returns the number of restored records, and the active tasks that are ready.
+    /// Advances offset lookups and state restoration without blocking. Returns the number of restored records, and the active tasks that
+    /// are fully restored.
     pub(super) fn advance(&mut self) -> Result<(usize, Vec<RestoredTask>)> {
         self.finish_lookup()?;
         if self.lookup.is_none() && !self.waiting.is_empty() {
@@ -274,7 +278,8 @@ impl Opening {
         let offsets = result.map_err(|_| Error::stopped())??;
         let first_new = self.restoring.len();
         for (id, role, stores) in self.lookup.take().into_iter().flat_map(|lookup| lookup.tasks) {
-            // The inputs are checked before the restore, which would clear the last copy of state whose changelog is lost.
+            // Validate the task's input offsets before restoring its stores. If the changelog has been lost, restoring would erase the
+            // only remaining copy of the state.
             let inputs = inputs(&self.instance, id, role)
                 .map(|partition| offsets.input(&self.instance, id, partition));
             let inputs = inputs.collect::<Result<_>>()?;

@@ -23,7 +23,8 @@ pub(super) enum ThreadProducer {
 }
 
 impl ThreadProducer {
-    /// A transactional producer completes or aborts the open transaction of this thread's previous producer.
+    /// Creates a stream thread's producer. With exactly-once processing, this also completes or aborts any transaction that the thread's
+    /// previous producer left open.
     pub(super) async fn connect(instance: &Arc<Instance>, index: usize) -> Result<ThreadProducer> {
         let (clients, number) = (&instance.config.clients, index + 1);
         let mut overrides =
@@ -149,8 +150,8 @@ impl Output<'_> {
         Ok(())
     }
 
-    /// Sends the records that linger. Without a transaction it also waits for their acknowledgements, which the caller must check
-    /// before the commit.
+    /// With at-least-once processing, flushes the producer and waits for the acknowledgements, which the caller must check before the
+    /// commit. Does nothing in a transaction.
     pub(super) async fn flush(&self) {
         if let Sender::AtLeastOnce(producer) = &self.sender {
             producer.flush().await;
@@ -167,7 +168,7 @@ impl Output<'_> {
                 results.into_iter().try_for_each(|(_, result)| Ok(result?))
             }
             Sender::ExactlyOnce(transaction) => {
-                // A refusal fails the transaction, and `commit` then aborts it and returns that error.
+                // Call `commit` even if `send_offsets` fails: the transaction has then failed, and `commit` aborts it.
                 let sent = transaction.send_offsets(member, offsets).await;
                 let committed = transaction.commit().await;
                 Ok(sent.and(committed)?)

@@ -1,22 +1,23 @@
-//! The retries of a record whose format cannot get its schema.
+//! Schedules retries of a record while its serializer or deserializer cannot get the schema.
 
 use std::time::Duration;
 
 use headwater_runtime::Tick;
 
 const RETRY_BACKOFF: Duration = Duration::from_secs(1);
-/// A shorter wait is normal for a format that looks up schemas in the background.
+/// How long a record waits for its schema before a warning is logged. A shorter wait is normal for a format that looks up schemas in the
+/// background.
 const WARNING_DELAY: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
 pub(super) struct SchemaWait {
-    /// Processing is suspended until then.
+    /// The time of the next retry; processing is suspended until then.
     pub retry_at: Tick,
     first_attempt: Option<Tick>,
 }
 
 impl SchemaWait {
-    /// Schedules the retry of a failed attempt. Returns whether the wait is long enough for a warning.
+    /// Schedules a retry after a failed attempt to get a schema. Returns whether attempts have failed for long enough to log a warning.
     pub(super) fn note_failure(&mut self, began: Tick, ended: Tick) -> bool {
         self.retry_at = began + RETRY_BACKOFF;
         ended >= *self.first_attempt.get_or_insert(began) + WARNING_DELAY

@@ -65,7 +65,7 @@ pub(super) fn decide(config: &Config, unusable: &UnusableRecord) -> ControlFlow<
     ControlFlow::Continue(())
 }
 
-/// Writes a record with the headers of Kafka Streams.
+/// Writes an unprocessable record to the dead letter topic, with the error headers that Kafka Streams uses.
 pub(super) async fn send_dead_letter(
     topic: &str,
     unusable: UnusableRecord,

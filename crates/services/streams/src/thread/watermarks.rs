@@ -1,8 +1,8 @@
 //! Derives watermarks from the group's committed offsets, whose metadata has the time of each source partition.
 //!
-//! A task commits after its output is in the log. So the end offsets of a repartition topic, listed after the commits were read, are
-//! beyond all records up to the committed times. A partition whose task lags, restores or is unassigned has records after its
-//! committed offset, and holds the watermark back.
+//! A task commits its input offsets only after its output is written. So a repartition topic's end offsets, if listed after the committed
+//! offsets were read, cover all records up to the committed partition times. A source partition whose task is lagging, restoring or
+//! unassigned has records after its committed offset, and holds the watermark back.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -20,13 +20,14 @@ use crate::error::{Error, Result};
 use crate::instance::Instance;
 use crate::lookup::{self, LogRanges};
 
-/// The interval at which committed offsets are read while records wait for them.
+/// How often a watermark lookup polls the group's committed offsets.
 const COMMIT_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// After this time an alignment advances as far as the lagging partitions allow.
+/// How long a lookup of the alignment watermark waits for lagging source partitions to commit. The watermark then advances only to just
+/// before their committed times.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 const POLLS_PER_IDLE_TIMEOUT: u32 = 5;
 
-/// A time, and the ranges of the repartition topics that have all records up to it.
+/// A watermark timestamp, and the offset ranges of the repartition topics that contain all records up to that timestamp.
 type TimeAndRanges = (i64, LogRanges);
 
 struct Round {
@@ -34,7 +35,7 @@ struct Round {
     _running: AbortOnDrop,
 }
 
-/// The search for the next watermark of each [`WatermarkSpec`], which runs beside the thread's loop.
+/// The background tasks that look up the next watermark of each [`WatermarkSpec`] for one stream thread.
 pub(super) struct Watermarks {
     probe: Probe,
     thread: usize,
@@ -52,7 +53,7 @@ impl Watermarks {
         self.rounds.fill_with(|| None);
     }
 
-    /// Passes the watermarks that were found to the tasks, and starts the rounds that they need. Returns whether any was found.
+    /// Passes the results of completed watermark lookups to the tasks, and starts the next lookups. Returns whether any lookup completed.
     pub(super) fn advance(&mut self, tasks: &mut VecDeque<ActiveTask>) -> Result<bool> {
         let mut has_found = false;
         for (spec, round) in self.probe.instance.topology.watermarks().iter().zip(&mut self.rounds) {
@@ -99,7 +100,8 @@ struct Probe {
 }
 
 impl Probe {
-    /// `time` is the last watermark for windows, or the one that an alignment waits for.
+    /// Starts a background lookup of the next watermark. `time` is the previous watermark for `WatermarkKind::Windows`, and the timestamp
+    /// that the tasks wait for with `WatermarkKind::Alignment`.
     fn spawn(self, spec: WatermarkSpec, time: i64, thread: usize) -> Round {
         let (sender, result) = oneshot::channel();
         let running = self.instance.runtime.clone().spawn_local("streams-watermark", async move {
@@ -127,10 +129,11 @@ impl Probe {
         Ok((time, self.ranges(&inputs).await?))
     }
 
-    /// Waits until the earliest time of the partitions that are not idle is after `known`.
+    /// Returns the next window watermark: the earliest committed time among the source partitions that are not idle. Waits until that is
+    /// later than the previous watermark, `known`.
     ///
-    /// The idle timeout starts when another partition is ahead, not at a partition's last record. Otherwise the first batch after a
-    /// quiet period would make the other partitions' batches late.
+    /// A partition's idle timeout starts when another partition's event time gets ahead of it, not at its own last record. Otherwise the
+    /// first batch after a quiet period would make the other partitions' batches late.
     async fn window_time(&self, topics: &[String], known: i64) -> Result<i64> {
         let runtime = &self.instance.runtime;
         let timeout = self.instance.config.watermark_idle_timeout;
@@ -161,8 +164,8 @@ impl Probe {
         }
     }
 
-    /// The alignment watermark: `wanted`, or an earlier time if lagging partitions may still have records before it. Records written
-    /// after this call are ignored, because live processing would also handle them later.
+    /// The watermark up to which records buffered for timestamp alignment may be released: `wanted`, or earlier if lagging partitions may
+    /// still have records before it. Records written after this call are ignored, because live processing would also handle them later.
     async fn alignment_time(&self, topics: &[String], wanted: i64) -> Result<i64> {
         let ranges = self.ranges(topics).await?;
         let commits = self.await_commits(&ranges, CATCH_UP_TIMEOUT).await?;

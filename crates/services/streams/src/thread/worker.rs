@@ -1,4 +1,4 @@
-//! The loop of a stream thread between two rollbacks.
+//! The processing loop of a stream thread, which runs until the instance stops or an error forces a rollback to the last commit.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -25,13 +25,15 @@ use crate::state::{CommittedStore, StoreStatus};
 
 /// The longest wait of an idle thread, and the interval at which it publishes its tasks' lag.
 const TICK: Duration = Duration::from_millis(250);
-/// The wait while a task has records that it may process once `max.task.idle.ms` is over.
+/// The thread's wake-up interval while a task holds buffered records and waits for `max.task.idle.ms` to expire.
 const IDLING_TICK: Duration = Duration::from_millis(10);
 /// How long the thread tries to abort its transaction. After that, the next producer or the transaction timeout aborts it.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Offsets expire by their commit time as soon as the group is empty, so idle tasks commit too. The shortest retention is a minute.
+/// How often idle tasks commit their offsets again. Once the group is empty, offsets expire by their commit time, and the shortest
+/// retention is a minute.
 const RECOMMIT_INTERVAL: Duration = Duration::from_secs(20);
-/// In a pool, a thread without work for this long is dormant: its fetches wait as long, and it has no [`TICK`].
+/// The idle time after which a pooled stream thread becomes dormant: its fetches use this as their maximum wait, and it no longer wakes
+/// every [`TICK`].
 const DORMANT_AFTER: Duration = Duration::from_secs(3);
 
 pub(super) struct Worker {
@@ -171,7 +173,7 @@ impl Worker {
             if has_progressed && let Some(placement) = &instance.config.placement {
                 placement.yield_turn(self.index).await;
             } else if has_progressed {
-                // Unlike the runtime's yield, this one also lets the sockets be polled.
+                // Use Tokio's `yield_now`: unlike the Headwater runtime's yield, it also lets the sockets be polled.
                 tokio::task::yield_now().await;
             } else {
                 let until =
@@ -200,7 +202,8 @@ impl Worker {
             || self.active.iter().any(ActiveTask::requests_commit)
     }
 
-    /// Returns whether the thread is dormant.
+    /// Lengthens the consumers' fetch wait once the stream thread has had no work for `DORMANT_AFTER`, and restores it otherwise. Returns
+    /// whether the thread is idle in this sense.
     fn update_dormancy(&mut self, has_progressed: bool) -> bool {
         if self.instance.config.placement.is_none() {
             return false;
@@ -223,7 +226,7 @@ impl Worker {
         let until_punctuation = punctuation.map(|at_ms| {
             Duration::from_millis(at_ms.saturating_sub(runtime.wall_clock_ms()).max(1).unsigned_abs())
         });
-        // Fetch responses and changes of its member wake a dormant thread earlier.
+        // A dormant thread's timer can be long, because fetch responses and group membership changes wake the thread earlier.
         let dormant_tick = RECOMMIT_INTERVAL
             .min(Duration::from_millis(self.instance.config.max_poll_interval_ms.unsigned_abs().into()) / 4);
         let tick = match (is_idling, is_dormant) {
@@ -234,7 +237,8 @@ impl Worker {
         runtime.now() + until_punctuation.unwrap_or(tick).min(tick)
     }
 
-    /// Returns whether anything was restored or started.
+    /// Advances state restoration and starts the tasks that are fully restored. Returns whether any record was restored or any task
+    /// started.
     fn restore(&mut self) -> Result<bool> {
         let (count, ready) = self.opening.advance()?;
         if count > 0 {
@@ -264,7 +268,8 @@ impl Worker {
         true
     }
 
-    /// Gives each task a turn, unless the commit becomes due first. Returns whether there may be more to do.
+    /// Lets each active task process records once, round-robin, stopping early if a commit becomes due. Returns whether there may be more
+    /// work.
     async fn run_turns(&mut self, output: &mut Output<'_>, commit_at: Tick) -> Result<bool> {
         if !self.global_tables_are_loaded() {
             return Ok(false);

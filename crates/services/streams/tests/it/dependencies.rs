@@ -6,7 +6,7 @@ use std::process::Command;
 fn the_library_depends_on_neither_the_broker_nor_the_host() {
     let arguments = "tree --offline -p headwater-streams --all-features --edges normal,build --prefix none";
     let mut cargo = Command::new(env!("CARGO"));
-    // If a local configuration unifies the features of the workspace, cargo lists all its members.
+    // Override any local setting of workspace-wide feature unification, with which `cargo tree` would list all workspace members.
     cargo.env("CARGO_RESOLVER_FEATURE_UNIFICATION", "selected");
     let output = cargo.args(arguments.split(' ')).current_dir(env!("CARGO_MANIFEST_DIR")).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

@@ -1,4 +1,4 @@
-//! Bad records, panics and mistakes.
+//! Tests of how a streams application handles bad records, panics and usage errors.
 
 use headwater_client::Record;
 use headwater_streams::prelude::*;

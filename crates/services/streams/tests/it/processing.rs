@@ -1,4 +1,4 @@
-//! Records in, results out.
+//! End-to-end tests that produce input records and check a streams application's output.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -142,7 +142,7 @@ async fn repartition_topics_are_purged_after_the_commit() {
     eventually(4, log_start).await;
 }
 
-/// The first record blocks its thread until `release` is set.
+/// A topology that copies `lines` to `copies`, and blocks its thread on the first record until `release` is set.
 fn blocking_copy(is_blocked: &Arc<AtomicBool>, release: &Arc<AtomicBool>) -> Topology {
     let (is_blocked, release) = (Arc::clone(is_blocked), Arc::clone(release));
     let app = Builder::new("app");

@@ -1,4 +1,4 @@
-//! The three formats with a real registry, in topics and stores.
+//! Tests of Avro, JSON Schema and Protobuf in topics and state stores, against a real schema registry.
 
 use headwater_client::Record;
 use headwater_client::typed::{AsyncDeserializer, AsyncSerializer, Deserializer, Serializer};

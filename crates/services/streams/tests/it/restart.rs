@@ -84,7 +84,7 @@ async fn a_join_finds_the_records_on_disk_from_before_and_after_a_restart() {
     let [left, right] = ["left", "right"].map(|name| app.stream(&text_topic(name)));
     left.join("join", right, Within::of(seconds(100))).map_values(|(a, b)| a + &b).to(&text_topic("out"));
     let application = cluster.application(app.build().unwrap()).exactly_once().cache_bytes(0);
-    // A segment has 100 s. After the restart, `c` goes into the existing segment and `d` into a new one.
+    // A window store segment spans 100 s. After the restart, key `c` goes into the existing segment and key `d` into a new one.
     let runs: [&[_]; 2] = [
         &[("left", "ab", 1), ("right", "ax", 2)],
         &[("left", "c", 3), ("left", "d", 100), ("right", "bcyd", 101)],

@@ -31,12 +31,13 @@ const BROKER_SETTINGS: &[(&str, &str)] = &[
     ("transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"),
     ("group.streams.min.heartbeat.interval.ms", "500"),
     ("group.streams.heartbeat.interval.ms", "500"),
-    // The session is shorter than many faults, so instances go on after their tasks have moved.
+    // Use a session timeout shorter than many faults, so that zombie instances keep running after their tasks are reassigned.
     ("group.streams.min.session.timeout.ms", "3000"),
     ("group.streams.session.timeout.ms", "3000"),
 ];
 
-/// Event `n` is written to `left` and `right` with the key `n`. The value in `left` is its word.
+/// The test topology: counts the words in topic `left`, and joins `left` with `right`. Test event `n` has the key `n` in both topics, and
+/// a word as its value in `left`.
 fn topology() -> Topology {
     let app = Builder::new("app");
     let left = app.stream(&text_topic("left"));
@@ -66,7 +67,7 @@ struct World {
     clients: (Node, Runtime),
     client_settings: Properties,
     application: Application,
-    /// Events that both topics have acknowledged.
+    /// The number of test events whose writes were acknowledged in both topics.
     written: Rc<Cell<u64>>,
     seed: u64,
 }
@@ -132,7 +133,7 @@ impl World {
     fn run_for(&self, duration: Duration) {
         self.sim.run_for(duration);
         for running in self.instances() {
-            // A close may time out while the brokers are down.
+            // Tolerate an instance that exceeded `close.timeout.ms`, which can happen while the brokers are down.
             let has_failed = matches!(running.status(), Status::Failed(error) if !error.to_string().contains("close.timeout.ms"));
             assert!(!has_failed, "seed {}: {:?}", self.seed, running.status());
         }
@@ -165,7 +166,7 @@ impl World {
         });
     }
 
-    /// Clients start tasks when they are dropped, which only a task of the simulation may do.
+    /// Kills a node from within a simulation task, because its clients spawn tasks when dropped, which is allowed only there.
     fn kill(&self, node: Node) {
         let sim = self.sim.clone();
         self.sim.run_until(async move { sim.kill(node) });
@@ -190,7 +191,7 @@ impl World {
         });
     }
 
-    /// Writes events until the returned flag is set, and then clears it.
+    /// Starts a task that produces events until the caller sets the returned flag. The task clears the flag when it stops.
     fn start_writing(&self) -> Rc<Cell<bool>> {
         let (stop, written) = (Rc::new(Cell::new(false)), Rc::clone(&self.written));
         let stops = Rc::clone(&stop);
@@ -273,7 +274,8 @@ impl World {
             .count()
     }
 
-    /// Runs the faults, and then lets three instances finish.
+    /// Runs the simulation: injects faults while events are produced, then lets the three application instances process the remaining
+    /// events.
     fn run(&mut self) {
         self.start_brokers();
         self.create_topics();
@@ -281,7 +283,7 @@ impl World {
         let stop_writing = self.start_writing();
         self.run_for(Duration::from_secs(6));
         (0..FAULTS).for_each(|_| self.inject_fault());
-        // The writer waits while brokers are down, so some seeds need more faults for enough events.
+        // Inject more faults until enough events are written: the writer stalls while brokers are down, so some seeds take longer.
         for _ in 0..4 * FAULTS {
             if self.written.get() <= MIN_EVENTS {
                 self.inject_fault();
@@ -294,11 +296,11 @@ impl World {
         (0..3)
             .filter(|index| self.machines[*index].running.borrow().is_none())
             .for_each(|it| self.start_instance(it));
-        // Open transactions of dead instances time out meanwhile, and hide no input afterwards.
+        // Wait for the tasks twice, with a pause in which the open transactions of dead instances time out and stop hiding input.
         for _ in 0..2 {
             self.until("all tasks finish", || self.finished_tasks() == 2 * PARTITIONS as usize);
             self.run_for(Duration::from_secs(8));
-            // A lag of 0 does not count records that are not visible to the task yet.
+            // Also wait for the total count, because a lag of 0 ignores records that are not visible to the task yet.
             self.until("all events are counted", || self.total_count() >= self.written.get() as i64);
         }
     }
@@ -309,7 +311,7 @@ impl World {
         counts.iter().map(|(_, count)| count).sum()
     }
 
-    /// The counts as a query of one instance returns them, which must be the last ones in the output topic.
+    /// Queries the word counts through one instance, and asserts that they equal the latest counts in the output topic.
     fn counts(&self) -> BTreeMap<String, i64> {
         let table = self.instances().next().unwrap().table::<String, i64>("words").unwrap();
         let queried: BTreeMap<_, _> =
@@ -355,7 +357,8 @@ fn exactly_once_gives_exact_results_under_faults() {
     }
 }
 
-/// No transaction fences an instance that goes on after its tasks have moved. Only its lease keeps it from overwriting newer counts.
+/// Without transactions, a zombie instance is not fenced after its tasks are reassigned. Only the expiry of its lease keeps it from
+/// overwriting newer counts.
 #[test]
 fn at_least_once_loses_nothing_under_faults() {
     for seed in headwater_testkit::seeds(1) {

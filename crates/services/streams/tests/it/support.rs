@@ -13,7 +13,8 @@ use headwater_testkit::TempDir;
 
 const TIME_LIMIT: Duration = Duration::from_secs(120);
 
-/// Groups assign their tasks without delay, and records with timestamps of 1970 are kept.
+/// Broker settings for these tests: streams groups assign tasks without delay, and retention is off so that records with 1970 timestamps
+/// are kept.
 const BROKER_SETTINGS: &[(&str, &str)] = &[
     ("log.retention.ms", "-1"),
     ("group.streams.initial.rebalance.delay.ms", "0"),

@@ -1,6 +1,7 @@
 //! AddOffsetsToTxn (key 25), versions 0–4: the offsets of a group become part of a transaction.
 //!
-//! v2 PRODUCER_FENCED. Offsets are stored in the group's partition of `__consumer_offsets`, so this adds that partition.
+//! Version 2 adds the PRODUCER_FENCED error. The handler adds the group's partition of `__consumer_offsets`, which stores the offsets, to
+//! the transaction.
 
 use std::sync::Arc;
 
@@ -47,7 +48,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 }
 
 async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCode, ErrorCode> {
-    // Clients of transaction protocol v1 look up the group coordinator only afterwards, so the topic may not exist yet.
+    // Create `__consumer_offsets` if it is missing: clients of transaction protocol v1 look up the group coordinator only after this
+    // request.
     let topic = broker.groups.service.topic();
     topic.ensure(&broker.partitions, &broker.quorum, &broker.runtime).await?;
     let index = broker.groups.partition_for(&message.group_id).ok_or(ErrorCode::CoordinatorNotAvailable)?;
@@ -59,7 +61,7 @@ async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCo
             epoch: ProducerEpoch(message.producer_epoch),
         },
         partitions: [partition].into(),
-        // In transaction protocol v2, TxnOffsetCommit adds the partition, and clients do not send this request.
+        // Only clients of the older transaction protocol send AddOffsetsToTxn; in protocol v2, TxnOffsetCommit adds the partition.
         client_version: 0,
     };
     broker.transactions.ask_confirmed(operation).await

@@ -1,7 +1,7 @@
 //! AddPartitionsToTxn (key 24), versions 0–5: partitions become part of a transaction before anything is written to them.
 //!
-//! v2 PRODUCER_FENCED · v4 many transactions in one request, from brokers only, which may also just ask whether partitions
-//! belong to a transaction · v5 TRANSACTION_ABORTABLE.
+//! Version 2 adds the PRODUCER_FENCED error. From version 4 only brokers send the request, which batches transactions and has a
+//! verify-only mode. Version 5 adds TRANSACTION_ABORTABLE.
 //!
 //! If one partition cannot be added, the other partitions of its transaction fail with OPERATION_NOT_ATTEMPTED.
 

@@ -1,6 +1,6 @@
 //! AllocateProducerIds (key 67), version 0: a broker requests a block of unused producer ids.
 //!
-//! The controller decides (`headwater_controller`, `allocate_producer_ids.rs`).
+//! The active controller processes this request; the logic is in `allocate_producer_ids.rs` of `headwater_controller`.
 
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;

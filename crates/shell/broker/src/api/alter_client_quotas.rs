@@ -2,7 +2,8 @@
 //!
 //! v1 flexible.
 //!
-//! The controller decides (`headwater_controller`, `alter_client_quotas.rs`). Host names are resolved here first.
+//! This handler resolves host names; the controller then validates and applies the quota changes (`alter_client_quotas.rs` in
+//! `headwater_controller`).
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;

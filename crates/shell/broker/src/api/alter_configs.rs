@@ -1,6 +1,6 @@
 //! AlterConfigs (key 33), versions 0–2.
 //!
-//! v1 responds before throttling · v2 is flexible.
+//! From version 1 the response is sent before the client is throttled. Version 2 uses the flexible encoding.
 //!
 //! The request replaces all settings of a resource. This broker validates it first (`config_changes.rs`), and the controller decides
 //! the rest (`headwater_controller`, `alter_configs.rs`).

@@ -1,8 +1,8 @@
 //! AlterPartitionReassignments (key 45), versions 0–1 (KIP-455).
 //!
-//! v1 whether the number of replicas may change (KIP-860).
+//! Version 1 adds a flag that allows or forbids a change of the replication factor (KIP-860).
 //!
-//! The controller decides (`headwater_controller`, `alter_partition_reassignments.rs`).
+//! The active controller processes this request; the logic is in `alter_partition_reassignments.rs` of `headwater_controller`.
 
 use headwater_base::AclOperation;
 use headwater_controller::ApiError;
@@ -26,7 +26,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }
     let controller = request.controller();
     Ok(request.answerer.later(async move {
-        // An empty request cannot time out.
+        // Respond to an empty request without calling the controller, so that it cannot time out.
         if message.topics.is_empty() {
             return AlterPartitionReassignmentsResponse::default();
         }

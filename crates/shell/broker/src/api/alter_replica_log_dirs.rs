@@ -1,6 +1,7 @@
 //! AlterReplicaLogDirs (key 34), versions 1–2: moves partitions between the node's log directories (KIP-113).
 //!
-//! v2 flexible. The response means that the moves have started; DescribeLogDirs shows their progress.
+//! Version 2 uses the flexible encoding. A successful response only means that the replica moves have started; DescribeLogDirs shows
+//! their progress.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -47,7 +48,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let outcomes = join_all(outcomes).await;
         let mut results: Vec<AlterReplicaLogDirTopicResult> = Vec::new();
         for (((topic_name, index), path), outcome) in wanted.into_iter().zip(outcomes) {
-            // The authorizer has already logged an authorization failure.
+            // Log a failed move only for an authorized client; the authorizer has already logged a denial.
             if let (true, Err(code)) = (allowed, outcome) {
                 tracing::warn!(topic = %topic_name, partition = index, %path, code = code.name(),
                     "Unable to alter log dirs");
@@ -76,12 +77,12 @@ async fn alter(broker: &Arc<Broker>, topic: &str, index: i32, path: &str) -> Res
     }
     match broker.replica(topic, index) {
         Ok(partition) => moves::alter(&broker.storage, &partition, &target).await,
-        // The partition does not exist yet. It will be created in the target directory.
+        // The partition does not exist yet. Remember the target directory, so that the partition is created there.
         Err(ErrorCode::UnknownTopicOrPartition) => {
             broker.data.prefer(name, &target);
             Err(ErrorCode::UnknownTopicOrPartition)
         }
-        // A reassignment is about to bring the partition to this broker.
+        // This broker has no replica yet. Remember the target directory, because a reassignment may be about to add one.
         Err(ErrorCode::NotLeaderOrFollower) => {
             broker.data.prefer(name, &target);
             Err(ErrorCode::ReplicaNotAvailable)

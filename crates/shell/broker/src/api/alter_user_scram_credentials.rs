@@ -1,6 +1,7 @@
 //! AlterUserScramCredentials (key 51), version 0 (KIP-554): sets and deletes SCRAM credentials.
 //!
-//! The controller decides (`headwater_controller`, `alter_user_scram_credentials.rs`). The request contains only salted passwords.
+//! The controller validates and applies the credential changes (`alter_user_scram_credentials.rs` in `headwater_controller`). The request
+//! contains only salted passwords.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::ApiError;
@@ -33,7 +34,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// The response has an error for each user and no top-level error.
+/// Builds a response that repeats the error for each user, because this API has no top-level error.
 fn failed(users: Vec<String>, error: &ApiError) -> AlterUserScramCredentialsResponse {
     let code = error.code;
     let result = |user| AlterUserScramCredentialsResult {

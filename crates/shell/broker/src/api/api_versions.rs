@@ -1,7 +1,7 @@
 //! ApiVersions (key 18), versions 0–5: the supported API versions and the finalized features.
 //!
-//! v3 client software, features; flexible, except for the response header · v4 feature ranges may begin at 0 · v5 the cluster
-//! and node that the client expects (KIP-1242).
+//! Version 3 adds the client software name and version, the features, and the flexible encoding (except for the response header). Version
+//! 4 allows feature ranges that begin at 0. Version 5 adds the cluster id and node id that the client expects (KIP-1242).
 //!
 //! An unsupported version gets a version 0 response with UNSUPPORTED_VERSION and the version range of ApiVersions, so that the client
 //! can retry.
@@ -36,7 +36,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
                 limit(&mut answer.api_keys, key, offered);
             } else if key == ApiKey::UnregisterController && controller.offered(ApiKey::ApiVersions).is_some()
             {
-                // The controller is older than this API.
+                // Do not advertise UnregisterController if the active controller is too old to support it.
                 answer.api_keys.retain(|api| api.api_key != key.code());
             }
         }
@@ -55,7 +55,7 @@ fn check(request: &ControllerRequest<'_>, message: &ApiVersionsRequest) -> Resul
     let is_misrouted = message.cluster_id.as_ref().is_some_and(|cluster_id| {
         *cluster_id != request.server.cluster_id || message.node_id != request.server.node_id.0
     });
-    // Kafka's controllers do not check the cluster id and node id that the client expects.
+    // Reject an unexpected cluster id or node id only on broker listeners, because Kafka's controllers do not check them.
     if is_misrouted && request.peer.scope == Scope::Broker {
         Err(ErrorCode::RebootstrapRequired)
     } else {
@@ -92,7 +92,7 @@ fn advertised(row: &Row) -> ApiVersion {
 fn answer(scope: Scope, version: i16, image: &Image, kraft_version: i16) -> ApiVersionsResponse {
     let supported = features::stated().map(|(name, range)| SupportedFeatureKey {
         name: name.to_owned(),
-        // Clients before version 4 reject a range that begins at 0.
+        // Report a minimum feature level of at least 1 before version 4, because those clients reject a range that begins at 0.
         min_version: if version < 4 { range.min.max(1) } else { range.min },
         max_version: range.max,
     });

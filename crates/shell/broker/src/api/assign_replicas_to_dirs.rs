@@ -1,6 +1,6 @@
 //! AssignReplicasToDirs (key 73), version 0: a broker says in which directories it keeps replicas (KIP-858).
 //!
-//! The controller decides (`headwater_controller`, `assign_replicas_to_dirs.rs`).
+//! The active controller processes this request; the logic is in `assign_replicas_to_dirs.rs` of `headwater_controller`.
 
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::assign_replicas_to_dirs_request::AssignReplicasToDirsRequest;

@@ -14,7 +14,7 @@ use crate::shared_server::SharedServer;
 pub(super) struct AuditedRequest {
     log: Arc<AuditLog>,
     peer: Rc<Peer>,
-    /// The requested changes; `None` once they are in the audit log.
+    /// The changes that the audited request asks for; `None` once they have been written to the audit log.
     changes: Option<Changes>,
 }
 

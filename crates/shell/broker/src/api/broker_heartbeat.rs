@@ -1,8 +1,8 @@
 //! BrokerHeartbeat (key 63), versions 0–2: a broker is alive, or wants to stop.
 //!
-//! v1 directories that are offline · v2 directories that are cordoned (KIP-1066).
+//! Version 1 adds the offline log directories, and version 2 the cordoned ones (KIP-1066).
 //!
-//! The controller decides (`headwater_controller`, `broker_heartbeat.rs`).
+//! The active controller processes this request; the logic is in `broker_heartbeat.rs` of `headwater_controller`.
 
 use std::sync::Arc;
 

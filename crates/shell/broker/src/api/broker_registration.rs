@@ -2,7 +2,7 @@
 //!
 //! v1 migration from ZooKeeper, which is rejected · v2 log directories · v3 previous broker epoch · v4 feature ranges may begin at 0.
 //!
-//! The controller decides (`headwater_controller`, `register_broker.rs`).
+//! The active controller processes this request; the logic is in `register_broker.rs` of `headwater_controller`.
 
 use headwater_base::{AclOperation, ErrorCode, NodeId};
 use headwater_controller::RegisterRemoteBroker;

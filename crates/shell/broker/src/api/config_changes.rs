@@ -66,7 +66,8 @@ pub(super) fn prepare(
         if twice(it) {
             return Some(Err(invalid_request("Each resource must appear at most once.")));
         }
-        // The forwarding broker has validated the change, which may concern that broker's own settings.
+        // Skip validation of a forwarded request: the forwarding broker has validated the change, which may concern that broker's own
+        // settings.
         let examined = if request.peer.is_forwarded { Ok(true) } else { examine(request, style, mode, it) };
         match examined {
             Ok(true) => {
@@ -87,7 +88,7 @@ pub(super) struct Outcome {
     pub resource_name: String,
 }
 
-/// The resources that [`prepare`] left to the controller.
+/// The requested configuration changes for which [`prepare`] has no result, and which the controller must therefore handle.
 pub(super) fn left<'a>(
     asked: &'a [ResourceChange],
     prepared: &[Option<Result<(), ApiError>>],
@@ -179,7 +180,8 @@ fn check_broker(
     let held = |resource: &ConfigResource, of_one| {
         let mut entries =
             image.configs.of(resource).map_or_else(Configs::new, |it| dynamic_entries(it, of_one));
-        // The cluster defaults recorded at the first start are not dynamic settings in Kafka.
+        // Exclude read-only settings from the validation: Headwater stores some as cluster defaults at the first start, but they are not
+        // dynamic in Kafka.
         entries.retain(|name, _| !is_read_only(name));
         entries
     };
@@ -195,7 +197,8 @@ fn check_broker(
     // A request sent directly to the controller may only shorten `cordoned.log.dirs`; the controller checks that.
     let mut keys = asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
     keys.try_for_each(|key| operate(&mut entries, key))?;
-    // Unlike in Kafka, the recorded cluster defaults can be changed cluster-wide, to grow with the cluster.
+    // Exempt valid cluster-wide values from the read-only check. Unlike in Kafka, the defaults stored at the first start can be changed
+    // as the cluster grows.
     if !of_one {
         let valid = dynamic_entries(&entries, false);
         entries.retain(|name, _| !(is_read_only(name) && valid.contains_key(name)));
@@ -208,7 +211,8 @@ fn check_broker(
         other: if of_one { &held_all } else { &held_own },
     };
     check_broker_change(&change).map_err(invalid_request)?;
-    // The controller will reject an unauthorized client, which must not learn about this node's files here.
+    // Skip the remaining checks for an unauthorized client, because their errors would reveal this node's files. The controller rejects
+    // the request.
     if check_config(request.peer, AclOperation::AlterConfigs, asked.kind, &asked.name).is_err() {
         return Ok(());
     }
@@ -222,13 +226,13 @@ fn has_duplicates(list: &str) -> bool {
     !list.split(',').all(|entry| seen.insert(entry.trim()))
 }
 
-/// Carries out an operation on a broker's entries (`ConfigAdminManager.prepareIncrementalConfigs`).
+/// Applies one SET, DELETE, APPEND or SUBTRACT operation to a broker's dynamic settings (`ConfigAdminManager.prepareIncrementalConfigs`).
 fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
     let (name, value) = (&key.name, key.value.as_deref().unwrap_or_default());
     let operation = AlterConfigOp::from_code(key.operation);
     match operation {
         Some(AlterConfigOp::Append | AlterConfigOp::Subtract) => {}
-        // Only a new value is checked, because earlier releases have stored duplicates.
+        // Reject duplicates in `cordoned.log.dirs` only on SET, because values stored by earlier releases may contain duplicates.
         Some(AlterConfigOp::Set) if name == "cordoned.log.dirs" && has_duplicates(value) => {
             return Err(invalid_request(format!("Configuration '{name}' values must not be duplicated.")));
         }

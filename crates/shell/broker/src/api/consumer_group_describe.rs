@@ -1,6 +1,7 @@
 //! ConsumerGroupDescribe (key 69), versions 0–1: consumer groups with their members' current and target assignments (KIP-848).
 //!
-//! v1 member type: the protocol that each member of a migrating group uses (KIP-1099).
+//! Version 1 adds each member's type, which shows whether it uses the classic or the consumer protocol during a group's migration
+//! (KIP-1099).
 
 use std::rc::Rc;
 use std::sync::Arc;

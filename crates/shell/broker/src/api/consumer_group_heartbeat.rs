@@ -1,7 +1,7 @@
 //! ConsumerGroupHeartbeat (key 68), versions 0–1: a member of a consumer group joins, is alive, reconciles or leaves
 //! (KIP-848).
 //!
-//! v1 members make their own ids, and may subscribe by regular expression.
+//! From version 1, members generate their own member ids and may subscribe by regular expression.
 //!
 //! UNSUPPORTED_VERSION while `group.version` is 0 or `group.coordinator.rebalance.protocols` leaves the protocol out.
 

@@ -51,7 +51,7 @@ impl ControllerRequest<'_> {
         Ok(self.asked_by_node(message, failed))
     }
 
-    /// Like [`Self::of_node`], for a decoded message.
+    /// Submits an already decoded inter-node request to the active controller; see [`Self::of_node`].
     pub(super) fn asked_by_node<R>(&self, message: R, failed: fn(ErrorCode) -> R::Response) -> Reply
     where
         R: Request + Operation<Answer = <R as Request>::Response>,
@@ -87,7 +87,7 @@ impl ControllerChannel {
         self.server.quorum.submit_until(deadline, operation).await.map_err(|error| {
             static LINES: LineLimit = LineLimit::new();
             if matches!(error, SubmitError::TimedOut) {
-                // Clients choose their timeouts; they must not fill the log with them.
+                // Log timeouts at debug level only: clients choose the timeout, and could flood the log with short ones.
                 tracing::debug!(%error, "a client's request came too late");
             } else if let Some(unlogged) = LINES.admit(runtime.now()) {
                 tracing::warn!(%error, unlogged, "the controller did not respond to a forwarded request");

@@ -1,6 +1,6 @@
 //! ControllerRegistration (key 70), version 0 (KIP-919): where a controller listens, and which features it has.
 //!
-//! The controller decides (`headwater_controller`, `register_controller.rs`).
+//! The active controller processes this request; the logic is in `register_controller.rs` of `headwater_controller`.
 
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::controller_registration_request::ControllerRegistrationRequest;

@@ -72,7 +72,8 @@ fn operation(
 }
 
 fn check(request: &ControllerRequest<'_>, wanted: &CreateDelegationToken) -> Result<(), ErrorCode> {
-    // A delegation token has no groups, so it would escape a DENY on one of them.
+    // Also reject a client that has `Group:` principals: a delegation token does not carry them, so it would bypass a DENY ACL on one of
+    // those groups.
     if !request.peer.may_ask_for_tokens() || !request.peer.authorizer.groups().is_empty() {
         return Err(ErrorCode::DelegationTokenRequestNotAllowed);
     }
@@ -80,8 +81,8 @@ fn check(request: &ControllerRequest<'_>, wanted: &CreateDelegationToken) -> Res
     if !is_own && !request.allows(AclOperation::CreateTokens, Resource::User(&wanted.owner.to_string())) {
         return Err(ErrorCode::DelegationTokenAuthorizationFailed);
     }
-    // Kafka accepts an owner of any principal type and authenticates it as the user of that name, which bypasses an ACL that denies
-    // tokens for that user.
+    // Require the principal type `User`. Kafka accepts an owner of any type and authenticates it as the user of that name, which bypasses
+    // an ACL that denies tokens for that user.
     if wanted.renewers.iter().chain([&wanted.owner]).any(|principal| principal.kind != "User") {
         return Err(ErrorCode::InvalidPrincipalType);
     }

@@ -1,6 +1,7 @@
 //! CreatePartitions (key 37), versions 0–3.
 //!
-//! v1 changes nothing on the wire · v2 flexible · v3 refused beyond a quota (KIP-599).
+//! Version 1 has the same format as version 0. Version 2 uses the flexible encoding. From version 3 the controller mutation quota can
+//! reject the request (KIP-599).
 //!
 //! The controller decides (`headwater_controller`, `create_partitions.rs`). The response is sent once the partitions are committed and
 //! this node leads them.
@@ -29,7 +30,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     Ok(request.answerer.later(async move {
         let names: Vec<String> = message.topics.iter().map(|topic| topic.name.clone()).collect();
         let timeout_ms = message.timeout_ms;
-        // An empty request cannot time out.
+        // If no authorized topic remains, respond without calling the controller, so that the request cannot time out.
         if names.is_empty() {
             return CreatePartitionsResponse { results: denied, ..CreatePartitionsResponse::default() };
         }

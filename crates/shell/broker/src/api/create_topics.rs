@@ -1,6 +1,7 @@
 //! CreateTopics (key 19), versions 2–7.
 //!
-//! v4 −1 for the cluster's defaults · v5 configuration in the response · v6 rejected over quota (KIP-599) · v7 topic ids.
+//! Version 4 accepts −1 for the default partition count and replication factor. Version 5 returns the topic configuration. From version 6
+//! the controller mutation quota can reject the request (KIP-599). Version 7 returns topic ids.
 //!
 //! The controller decides (`headwater_controller`, `create_topics.rs`). The response is sent once the topics are committed and this
 //! node serves them.

@@ -1,6 +1,6 @@
 //! DeleteAcls (key 31), versions 1 to 3 (`AclApis.handleDeleteAcls`).
 //!
-//! The controller decides (`headwater_controller`, `delete_acls.rs`).
+//! The active controller processes this request; the logic is in `delete_acls.rs` of `headwater_controller`.
 
 use headwater_base::ErrorCode;
 use headwater_base::acl::{

@@ -1,6 +1,6 @@
-//! DeleteGroups (key 42), versions 0–3: groups without members, with their offsets or their share state.
+//! DeleteGroups (key 42), versions 0–3: deletes empty groups, including their committed offsets or share state.
 //!
-//! v3 an error message, which Kafka sets for failures of its topology description plugin.
+//! Version 3 adds an error message, which Kafka sets when its topology description plugin fails.
 
 use std::sync::Arc;
 

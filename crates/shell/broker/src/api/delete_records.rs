@@ -1,6 +1,6 @@
 //! DeleteRecords (key 21), versions 0–2: advances log start offsets (KIP-107).
 //!
-//! v2 flexible. An offset of −1 is the high watermark.
+//! Version 2 uses the flexible encoding. An offset of −1 deletes up to the high watermark.
 //!
 //! Difference from Kafka: the new offsets are written to `log-start-offset-checkpoint` before the response, so that a crash does not
 //! bring the records back. Kafka writes that file once a minute.
@@ -137,7 +137,8 @@ impl Deletion {
             Err(error) => Err(error),
         };
         match waited.and_then(|()| look()) {
-            // A replica that came online in the meantime has not reported its log start offset yet.
+            // Return at least the new log start offset as the low watermark: a replica that has just come online has not reported its own
+            // yet.
             Ok((lowest, _)) => Outcome { low_watermark: lowest.max(self.start), error: ErrorCode::None },
             Err(error) => error.into(),
         }
@@ -165,11 +166,11 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
         });
         for partition in here {
             if written.is_ok() && !Arc::ptr_eq(&partition.directory(), &directory) {
-                // The partition moved to another directory meanwhile, so this checkpoint does not cover it.
+                // The partition has moved to another log directory meanwhile, so checkpoint its log start offset again there.
                 moved.push(partition);
                 continue;
             }
-            // The checkpoint also omits a partition that was closed meanwhile, so its records may come back.
+            // Return an error for a partition that was closed meanwhile: the checkpoint omits it, so its deleted records may reappear.
             let kept = written.and_then(|()| partition.offsets(LeaderEpoch::NONE).map(drop));
             if let Err(why) = kept {
                 outcomes.insert((partition.name.topic.clone(), partition.name.partition.0), why.into());

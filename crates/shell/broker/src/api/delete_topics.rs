@@ -1,6 +1,6 @@
 //! DeleteTopics (key 20), versions 1–6.
 //!
-//! v5 error messages; refused beyond a quota (KIP-599) · v6 topics by id.
+//! Version 5 adds error messages, and lets the controller mutation quota reject the request (KIP-599). Version 6 can delete topics by id.
 //!
 //! The controller decides (`headwater_controller`, `delete_topics.rs`). When the response is sent, this node no longer serves the
 //! topics, and their directories have been renamed.
@@ -38,8 +38,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
 
 /// Removes every topic that the client is not authorized to delete, and returns the results for them.
 ///
-/// The controller resolves names and ids in a state that is newer than the published image. So the image only selects the
-/// error: a topic that it lacks never reaches the controller without the DELETE permission on its name.
+/// The controller may know topics that the published metadata image lacks. The image therefore only selects the error code: even an
+/// unknown topic is passed to the controller only if the client has DELETE on its name.
 fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut DeleteTopicsRequest,

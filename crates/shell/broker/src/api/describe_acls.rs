@@ -1,6 +1,6 @@
 //! DescribeAcls (key 29), versions 1 to 3: the ACLs that match a filter, by resource (`AclApis.handleDescribeAcls`).
 //!
-//! Kafka returns them in hash map order, which differs between processes; here they are sorted by resource.
+//! The ACLs are sorted by resource. Kafka returns them in hash map order, which differs between processes.
 
 use std::collections::BTreeMap;
 

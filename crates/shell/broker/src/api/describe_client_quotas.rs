@@ -103,7 +103,7 @@ fn entries(quotas: &QuotasImage, filter: &BTreeMap<&str, Match<'_>>, strict: boo
                 (Some(_), Match::Specified) => true,
             })
     };
-    // Kafka iterates over the hash map of all entities and filters it, which determines the order.
+    // Sort all entities in Java's hash map order before filtering, so that the response has the same order as Kafka's.
     let all = order_by_hash(quotas.iter().collect(), 1, |(entity, _)| quota_entity::hash(entity));
     let found = all.into_iter().filter(|(entity, _)| matches(entity));
     found.map(|(entity, values)| entry(entity, values)).collect()

@@ -1,6 +1,6 @@
 //! DescribeCluster (key 60), versions 0–2 (KIP-700).
 //!
-//! v1 endpoint type: brokers or controllers (KIP-919) · v2 fenced brokers.
+//! Version 1 adds the endpoint type, which selects brokers or controllers (KIP-919). Version 2 can include fenced brokers.
 //!
 //! A broker listener returns brokers, a controller listener returns controllers.
 
@@ -71,8 +71,8 @@ fn describe(request: &ControllerRequest<'_>, message: &DescribeClusterRequest) -
         Scope::Broker => brokers(&image, listener, message.include_fenced_brokers),
         Scope::Controller => controllers(&image, listener),
     };
-    // All brokers forward requests, so a broker reports any live broker as the controller; a controller reports the quorum leader. A
-    // node that is not in the list would confuse the client.
+    // Choose the controller id to report. A broker reports any live broker, because all of them forward requests; a controller reports
+    // the quorum leader. An id outside the returned node list would confuse the client.
     let own = request.server.node_id.0;
     let alive = |wanted: i32| nodes.iter().any(|node| node.broker_id == wanted && !node.is_fenced);
     let controller_id = match request.peer.scope {

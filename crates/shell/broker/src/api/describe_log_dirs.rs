@@ -76,7 +76,8 @@ struct ReplicaLocation {
 
 impl ReplicaLocation {
     fn find(broker: &Broker, partition: Arc<Partition>) -> Self {
-        // The order matters: a move stays listed until the partition is in its target directory.
+        // Read the pending move before the current directory: a move stays listed until the partition is in its target directory, so this
+        // order cannot miss it.
         let moving = broker.storage.moves.of(&partition);
         let holder = partition.directory();
         let moving = moving.filter(|moving| !Arc::ptr_eq(&moving.target, &holder));
@@ -133,7 +134,7 @@ fn describe(
         let current = here.map(|size| described(partition, size, 0, false));
         let future = moving.as_ref().filter(|moving| Arc::ptr_eq(&moving.target, directory));
         let future = future.and_then(|moving| {
-            // If the move has completed since, the future replica has the whole log.
+            // If the move between log directories has just completed, report the future replica with the full log size and no lag.
             let Some((end, bytes)) = moving.standing() else {
                 return size(partition).map(|size| described(partition, size, 0, true));
             };

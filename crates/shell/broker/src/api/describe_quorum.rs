@@ -1,7 +1,7 @@
 //! DescribeQuorum (key 55), versions 0–2 (KIP-595).
 //!
-//! v1 when replicas fetched and caught up (KIP-836) · v2 directory ids, error messages, and where the voters listen
-//! (KIP-853).
+//! Version 1 adds each replica's last fetch and last caught-up timestamps (KIP-836). Version 2 adds directory ids, error messages and the
+//! voters' listeners (KIP-853).
 //!
 //! Only the single partition of the metadata log can be requested.
 
@@ -37,7 +37,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     Ok(request.answerer.later(async move {
         match server.quorum.describe().await {
             Some(description) => describe(server.node_id, &description, version),
-            // The request was forwarded, and no controller responded.
+            // On a broker listener, this is reached only if no controller responded to the forwarded request, so report a timeout.
             None if scope == Scope::Broker => refused(ErrorCode::RequestTimedOut),
             None => response(failed(PARTITION, ErrorCode::NotLeaderOrFollower), Vec::new()),
         }

@@ -75,7 +75,7 @@ fn describe(
             }
         };
         if !may_see {
-            // Do not reveal whether the topic exists.
+            // Deny an unauthorized topic whether or not it exists, so that the response does not reveal its existence.
             denied.push(name);
             continue;
         }

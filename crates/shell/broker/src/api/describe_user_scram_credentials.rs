@@ -21,7 +21,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         return Ok(request.answerer.now(&unauthorized(&message)));
     }
     let image = request.server.image();
-    // How often each user is named.
+    // Count how often the request names each user, to detect duplicates.
     let mut users: BTreeMap<&str, usize> = BTreeMap::new();
     let asked = message.users.as_deref().unwrap_or_default();
     asked.iter().for_each(|user| *users.entry(&user.name).or_default() += 1);

@@ -1,8 +1,9 @@
 //! ElectLeaders (key 43), versions 0–2.
 //!
-//! v1 unclean elections and a top-level error · v2 flexible.
+//! Version 1 adds unclean elections and a top-level error code; version 2 is the first flexible version.
 //!
-//! The controller decides (`headwater_controller`, `elect_leaders.rs`). This node knows the new leaders before it responds.
+//! The controller performs the elections (`headwater_controller`, `elect_leaders.rs`). This node responds only after its own metadata
+//! shows the new leaders.
 
 use headwater_base::AclOperation;
 use headwater_controller::elect_leaders;
@@ -22,7 +23,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         return Ok(request.answerer.now(&for_version(version, answer)));
     }
     Ok(request.answerer.later(async move {
-        // An empty request cannot time out.
+        // Respond to an empty partition list without calling the controller, so that the request cannot time out.
         if message.topic_partitions.as_ref().is_some_and(Vec::is_empty) {
             return ElectLeadersResponse::default();
         }
@@ -32,7 +33,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Version 0 has no top-level error.
+/// Clears the top-level error code for response version 0, which lacks that field.
 fn for_version(version: i16, answer: ElectLeadersResponse) -> ElectLeadersResponse {
     ElectLeadersResponse { error_code: if version == 0 { 0 } else { answer.error_code }, ..answer }
 }

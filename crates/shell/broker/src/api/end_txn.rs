@@ -1,6 +1,7 @@
 //! EndTxn (key 26), versions 0–5: a transaction commits or aborts.
 //!
-//! v2 PRODUCER_FENCED · v5 transaction protocol v2 (KIP-890): the response has the producer's next epoch.
+//! Version 2 adds the PRODUCER_FENCED error. Version 5 uses transaction protocol v2 (KIP-890): the response has the producer's next
+//! epoch.
 //!
 //! The response is sent once the decision is committed. The markers follow, and requests of the next transaction wait for them.
 //!

@@ -75,7 +75,8 @@ fn address(bytes: &[u8]) -> Option<IpAddr> {
     v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()
 }
 
-/// Wraps the response for the client, or fails the envelope if another node is the active controller.
+/// Wraps the response to a forwarded request in an EnvelopeResponse. Returns NOT_CONTROLLER instead if this node is not the active
+/// controller.
 fn refused_or_sealed(key: Option<ApiKey>, response: Response) -> EnvelopeResponse {
     let elsewhere = match key {
         Some(ApiKey::DescribeQuorum | ApiKey::AddRaftVoter | ApiKey::RemoveRaftVoter) => {

@@ -126,7 +126,7 @@ fn produce(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<R
     Ok(answerer.now(&ProduceResponse { responses: topics.collect(), ..ProduceResponse::default() }))
 }
 
-/// From version 7 on the error is top-level, and the client starts a new fetch session.
+/// Builds a Fetch response with an injected error. From version 7 the error is top-level, and the client starts a new fetch session.
 fn fetch(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
     const FIRST_WITH_SESSIONS: i16 = 7;
     if answerer.version >= FIRST_WITH_SESSIONS {
@@ -147,7 +147,7 @@ fn fetch(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Rep
     Ok(answerer.now(&FetchResponse { responses: topics.collect(), ..FetchResponse::default() }))
 }
 
-/// From version 4 on a request asks for many keys.
+/// Builds a FindCoordinator response with an injected error, which from version 4 is set on each requested key.
 fn find_coordinator(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
     const FIRST_WITH_KEYS: i16 = 4;
     let (node_id, port) = (-1, -1);

@@ -1,6 +1,7 @@
 //! Fetch (key 1) on the listener of a controller: replicas on other nodes follow the metadata log (KIP-595).
 //!
-//! There is one partition, and it is named by its id. So versions before 13 are refused, as in Kafka: they have only names.
+//! The single partition of the metadata log is addressed by topic id. As in Kafka, Fetch versions before 13 are rejected, because they
+//! have only topic names.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_protocol::Records;
@@ -9,7 +10,7 @@ use headwater_protocol::messages::fetch_response::{FetchResponse, FetchableTopic
 
 use super::{Close, ControllerRequest, Reply};
 
-/// First version with ids of topics.
+/// The first Fetch version that identifies topics by id instead of by name.
 const TOPIC_IDS_FROM: i16 = 13;
 
 pub(super) fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

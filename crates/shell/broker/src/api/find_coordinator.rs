@@ -1,6 +1,6 @@
 //! FindCoordinator (key 10), versions 0–6.
 //!
-//! v1 key types · v4 many keys in one request.
+//! Version 1 adds the key type. Version 4 looks up several keys in one request.
 //!
 //! A group's coordinator is the leader of its `__consumer_offsets` partition; transactional ids use `__transaction_state`. Each topic
 //! is created on the first lookup. As in Kafka, the client gets an error until the topic exists. With
@@ -58,7 +58,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// The coordinator of each key, without a message if it was found.
+/// Looks up the coordinator of each key. A successful result has no error message.
 async fn find_all(
     broker: &Arc<Broker>,
     peer: &Peer,
@@ -131,7 +131,7 @@ async fn has_topic(broker: &Arc<Broker>, topic: InternalTopic) -> bool {
     }
     let creator = Arc::clone(broker);
     broker.runtime.spawn_detached("internal topic", async move {
-        // `ensure` logs a failure, and the next lookup retries.
+        // Ignore a failure to create the internal topic: `ensure` logs it, and the next FindCoordinator request retries.
         let _ = topic.ensure(&creator.partitions, &creator.quorum, &creator.runtime).await;
     });
     false

@@ -1,7 +1,7 @@
 //! The client's identity in an Envelope: a version and Kafka's `DefaultPrincipalData`.
 //!
-//! A client with groups has a version of our own, and their names follow. A controller that does not know groups then refuses the request.
-//! It would skip a tagged field, and so miss a DENY on a group.
+//! A principal with `Group:` memberships is encoded with a Headwater-specific version, followed by the group names, so that a controller
+//! without group support rejects the request. Such a controller would skip a tagged field, and so miss a DENY ACL on a group.
 
 use headwater_protocol::data::default_principal_data::DefaultPrincipalData;
 use headwater_protocol::{EncodeError, Message, Reader, Writer};

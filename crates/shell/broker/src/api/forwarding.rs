@@ -21,8 +21,8 @@ use crate::shared_server::SharedServer;
 /// How long a response waits for the change to become visible on this broker, which the client is likely to query next.
 const EFFECT_WAIT: Duration = Duration::from_secs(1);
 
-/// Forwards a request to the controller. `unreached` is the local handler's reply, which has had no effect yet. It is used if the
-/// request is rejected locally, the active controller is on this node, or no controller responds in time.
+/// Forwards a request to the active controller. `unreached` is the local handler's deferred reply, whose work has not started. It is used
+/// instead if the request is rejected locally, the active controller is on this node, or no controller responds in time.
 pub(super) fn forward(
     server: &Arc<SharedServer>,
     peer: &Peer,
@@ -111,7 +111,7 @@ pub(super) fn throttle_time_at(
     ResponseEncoder { key, version, .. }: ResponseEncoder,
     len: usize,
 ) -> Option<usize> {
-    // The length, the correlation id, and in flexible versions an empty set of tagged fields.
+    // The response body follows the length prefix, the correlation id and, in flexible versions, one byte for the empty tagged fields.
     let tags = usize::from(key.response_header_version(version) > 0);
     match key {
         ApiKey::DescribeQuorum => None,
@@ -144,7 +144,7 @@ mod tests {
         let answerer = ResponseEncoder { key: ApiKey::DeleteTopics, version: 6, correlation_id: 4711 };
         let envelope = envelope(&peer, answerer, Some("me"), &body).expect("an envelope");
         assert_eq!(envelope.client_host_address, [10, 1, 2, 3]);
-        // Version 0, then compact strings: `DefaultKafkaPrincipalBuilder.serialize`.
+        // The principal must be encoded as by Kafka's `DefaultKafkaPrincipalBuilder.serialize`: version 0, then compact strings.
         assert_eq!(envelope.request_principal.as_deref(), Some(b"\0\0\x05User\x0aANONYMOUS\0\0".as_slice()));
         let mut reader = Reader::new(&envelope.request_data);
         let ParsedHeader::Known { key, header } = read_request_header(&mut reader).expect("a header") else {

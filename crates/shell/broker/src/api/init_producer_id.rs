@@ -1,6 +1,6 @@
 //! InitProducerId (key 22), versions 0–5: assigns a producer id and epoch.
 //!
-//! v3 the current producer id and epoch · v4 PRODUCER_FENCED.
+//! Version 3 adds the current producer id and epoch to the request. Version 4 adds the PRODUCER_FENCED error.
 //!
 //! A producer without a transactional id always gets a new producer id with epoch 0. A transactional producer gets the next epoch,
 //! which fences the previous instance (`headwater_transaction`, `init_producer_id.rs`).
@@ -27,7 +27,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Some(transactional_id) = message.transactional_id.clone() {
         return Ok(transactional(request, transactional_id, &message));
     }
-    // The last check repeats the first one in order to log the denial.
+    // Require IDEMPOTENT_WRITE on the cluster or WRITE on any topic. The cluster check is repeated at the end only to log the denial.
     if !request.allows_silently(AclOperation::IdempotentWrite, Resource::Cluster)
         && !request.peer.allows_with_some_topic(AclOperation::Write)
         && !request.allows(AclOperation::IdempotentWrite, Resource::Cluster)

@@ -3,8 +3,8 @@
 //! v1 rebalance timeout · v4 members without an id are given one first (KIP-394) · v5 static members · v7 protocol type in the response
 //! · v8 reasons (KIP-800) · v9 a static leader need not assign again (KIP-814).
 //!
-//! The response is sent when the generation begins (`headwater_group`, `classic/join.rs`). Later responses on the connection wait for
-//! it, as in Kafka.
+//! The JoinGroup response is delayed until the new generation begins (`classic/join.rs` in `headwater_group`). As in Kafka, later
+//! responses on the connection wait for it.
 
 use std::sync::Arc;
 

@@ -1,6 +1,7 @@
 //! LeaveGroup (key 13), versions 0–5: members leave a classic group, or an administrator removes them.
 //!
-//! v3 many members, static ones by their instance · v5 reasons (KIP-800).
+//! Version 3 removes several members at once, and identifies static members by group instance id. Version 5 adds the reason for leaving
+//! (KIP-800).
 
 use headwater_base::{AclOperation, ErrorCode, Resource};
 use headwater_protocol::api::ApiKey;

@@ -1,7 +1,7 @@
 //! ListConfigResources (key 74), versions 0–1 (KIP-714, KIP-1142).
 //!
-//! v0 lists subscriptions to client metrics (it was ListClientMetricsResources) · v1 lists resources of the types that are
-//! asked for: every topic and broker, and the groups and subscriptions that have configuration.
+//! Version 0, formerly ListClientMetricsResources, lists client metrics subscriptions. Version 1 lists resources of the requested types:
+//! all topics and brokers, and the groups and subscriptions that have a configuration.
 
 use headwater_base::{AclOperation, ErrorCode, Resource};
 use headwater_metadata::{Image, ResourceType};

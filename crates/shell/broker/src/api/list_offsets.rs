@@ -1,7 +1,7 @@
 //! ListOffsets (key 2), versions 1–11.
 //!
-//! v2 isolation level · v4 epochs · v7 max timestamp (−3) · v8 earliest local (−4) · v9 last tiered (−5) · v11 earliest
-//! pending upload (−6).
+//! Version 2 adds the isolation level, and version 4 leader epochs. Later versions add special timestamps: −3 for the maximum timestamp
+//! (v7), −4 for the earliest local offset (v8), −5 for the last tiered offset (v9) and −6 for the earliest offset pending upload (v11).
 //!
 //! Difference from Kafka: a request for the latest offset (−1) waits up to [`SYNC_WAIT`] for a pending sync, so that the result covers
 //! records acknowledged with acks=1. The largest timestamp (−3) includes remote segments.
@@ -29,7 +29,7 @@ use crate::concurrent::join_all;
 
 pub const ROW: Row = Row { key: ApiKey::ListOffsets, decides: ApiHandler::Broker(handle) };
 
-/// How long the latest offset waits for a sync.
+/// How long a request for the latest offset waits for a pending fsync.
 pub const SYNC_WAIT: Duration = Duration::from_secs(1);
 
 const LATEST: i64 = -1;
@@ -51,7 +51,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let denied = request.peer.denied_topics(AclOperation::Describe, names);
     Ok(request.answerer.later(async move {
         let bound = match message.isolation_level {
-            // A follower truncates to the leader's log end offset, committed or not (KIP-101).
+            // Give a follower the log end offset, including uncommitted records, because it truncates its log to the result (KIP-101).
             _ if message.replica_id >= 0 => FetchBound::LogEnd,
             1 => FetchBound::LastStable,
             _ => FetchBound::HighWatermark,
@@ -178,7 +178,7 @@ async fn wait_for_syncs(
     }
     let all = async {
         for ticket in tickets {
-            // If the partition closed meanwhile, the offset lookup reports the error.
+            // Ignore a failed sync wait: if the partition has closed, the offset lookup reports the error.
             let _ = ticket.await;
         }
     };
@@ -230,8 +230,8 @@ fn find(
         FetchBound::LogEnd => offsets.log_end,
     };
     let at = |offset: Offset, leader_epoch| Ok(ListedOffset { offset, timestamp: -1, leader_epoch });
-    // Until the high watermark reaches the start of the leader epoch, the result could be lower than one returned before a restart,
-    // which would rewind a consumer.
+    // Use a retriable error until the high watermark reaches the start of the leader epoch. The offset could otherwise be lower than one
+    // returned before a restart, which would rewind a consumer.
     let not_yet = (bound != FetchBound::LogEnd && offsets.epoch_start > offsets.high_watermark).then_some(
         match version {
             5.. => ErrorCode::OffsetNotAvailable,
@@ -299,7 +299,7 @@ mod tests {
             assert_eq!(ask(4, timestamp), Err(ErrorCode::LeaderNotAvailable));
         }
         assert_eq!(ask(5, EARLIEST), Ok((0, 0)));
-        // A follower gets the log end offset, because it would truncate everything after the result.
+        // A follower's ListOffsets request must return the log end offset, because the follower truncates its log to the returned offset.
         let wanted = ListOffsetsPartition { timestamp: LATEST, ..ListOffsetsPartition::default() };
         let end = find(11, &partition, &wanted, FetchBound::LogEnd, None).map(|found| found.offset);
         assert_eq!(end, Ok(Offset(3)));

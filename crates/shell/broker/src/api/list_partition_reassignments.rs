@@ -24,7 +24,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let controller = request.controller();
     Ok(request.answerer.later(async move {
         let asked = message.topics.clone().unwrap_or_default();
-        // Kafka ignores the timeout of this request.
+        // Wait for the controller without a timeout, because Kafka ignores this request's `timeout_ms`.
         match controller.ask(message, None).await {
             Ok(answer) => answer,
             Err(error) => failed(asked, error),

@@ -1,8 +1,9 @@
 //! ListTransactions (key 66), versions 0–2: the transactions that this broker coordinates.
 //!
-//! v1 filter by transaction duration · v2 filter by a regular expression over the transactional ids.
+//! Version 1 adds a filter by transaction duration, and version 2 a regular expression filter on transactional ids.
 //!
-//! Unlike in Kafka, one state filter pauses commits for a backup (`commit_pause.rs`). It needs ALTER on the cluster.
+//! As a Headwater extension, a special state filter in ListTransactions pauses transaction commits during a backup (`commit_pause.rs`).
+//! It requires ALTER on the cluster.
 
 use std::rc::Rc;
 use std::sync::Arc;

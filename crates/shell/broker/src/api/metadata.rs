@@ -1,9 +1,8 @@
 //! Metadata (key 3), versions 0–13: brokers, topics and partition leaders.
 //!
-//! v0 an empty list means all topics, since v1 null does; replicas that the client cannot reach are left out, with
-//! REPLICA_NOT_AVAILABLE · v4 auto-creation can be declined · v5 offline replicas · v6 LISTENER_NOT_FOUND, before it
-//! LEADER_NOT_AVAILABLE · v7 leader epochs · v8 authorized operations · v10 topic ids · v12 topics by id · v13 error code of
-//! its own.
+//! In version 0 an empty topic list means all topics (later, null does), and unreachable replicas are omitted with REPLICA_NOT_AVAILABLE.
+//! Later versions add: opting out of auto-creation (v4), offline replicas (v5), LISTENER_NOT_FOUND instead of LEADER_NOT_AVAILABLE (v6),
+//! leader epochs (v7), authorized operations (v8), topic ids (v10), lookup by topic id (v12) and a top-level error code (v13).
 //!
 //! Difference from Kafka: the response waits until an auto-created topic exists. Kafka returns UNKNOWN_TOPIC_OR_PARTITION immediately
 //! and lets the client retry.
@@ -112,7 +111,7 @@ fn answer(
         RequestedTopics::Names(names) => names
             .into_iter()
             .map(|name| match image.topics.by_name(name) {
-                // Do not reveal whether the topic exists.
+                // Check authorization first, so that the response does not reveal whether an unauthorized topic exists.
                 _ if !may_describe(peer, name) => unauthorized(Some(name), Uuid::ZERO),
                 Some(topic) => found(topic),
                 None if creates && !may_create(peer, name) => MetadataResponseTopic {

@@ -1,4 +1,4 @@
-//! Request handlers: one file per API key, one [`Row`] per file.
+//! Request handlers. Each API key has one file, which defines its [`Row`] in the dispatch table.
 //!
 //! [`ROWS`] determines which keys are advertised, in which versions, on which listeners, and with which handlers. A key without a row
 //! is not advertised, and a request for it closes the connection.
@@ -110,7 +110,7 @@ use crate::request::{Peer, Response};
 use crate::shared_server::SharedServer;
 pub use answer::{Answer, ResponseEncoder};
 
-/// The role that serves a listener.
+/// The node role, broker or controller, that handles a listener's requests.
 #[derive(Clone)]
 pub enum Server {
     /// The node's broker role serves the listener.
@@ -174,7 +174,7 @@ pub enum Reply {
 #[derive(Debug)]
 pub struct Close(pub String);
 
-/// One API that is served.
+/// An entry of the dispatch table: a supported API key and its handler.
 pub struct Row {
     pub key: ApiKey,
     /// The responsible role and the handler.
@@ -323,7 +323,7 @@ impl RequestHeader {
     }
 }
 
-/// A request whose header is read. `B` is the broker, or [`NoBroker`]: see [`ControllerRequest`].
+/// The context that an API handler gets once the request header is parsed. `B` is the broker, or [`NoBroker`] in a [`ControllerRequest`].
 pub struct Request<'a, B = &'a Arc<Broker>> {
     /// The state shared by the broker and controller roles, including the metadata.
     pub server: &'a Arc<SharedServer>,
@@ -338,7 +338,7 @@ pub struct Request<'a, B = &'a Arc<Broker>> {
     pub answerer: ResponseEncoder,
 }
 
-/// Replaces the broker in handlers that also run on a controller listener.
+/// A substitute for the broker in requests whose handlers also run on a controller listener.
 #[derive(Clone, Copy, Debug)]
 pub struct NoBroker;
 

@@ -1,7 +1,7 @@
 //! OffsetCommit (key 8), versions 2–10.
 //!
-//! v2–v4 a retention time of the client's · v6 leader epochs · v7 static members · v9 member epochs (KIP-848) · v10 topic
-//! ids.
+//! Versions 2–4 carry a retention time. Later versions add leader epochs (v6), static members (v7), member epochs (v9, KIP-848) and topic
+//! ids (v10).
 //!
 //! Unknown topics and partitions are rejected here individually. The rest goes to the group coordinator, which responds after the
 //! commit.

@@ -1,7 +1,7 @@
 //! OffsetFetch (key 9), versions 1–10: the committed offsets of groups.
 //!
-//! v2 all topics, and an error for the group · v5 leader epochs · v7 stable offsets alone · v8 many groups · v9 member
-//! epochs (KIP-848) · v10 topic ids.
+//! Version 2 can fetch all topics and has a group-level error. Later versions add leader epochs (v5), `require_stable` (v7), several
+//! groups per request (v8), member epochs (v9, KIP-848) and topic ids (v10).
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -63,7 +63,7 @@ fn only_group(message: OffsetFetchRequest) -> OffsetFetchRequestGroup {
     OffsetFetchRequestGroup { group_id: message.group_id, topics, ..OffsetFetchRequestGroup::default() }
 }
 
-/// Asks one group's coordinator, about topics that the client may describe.
+/// Fetches one group's committed offsets from its coordinator, for the topics that the client may describe.
 fn ask(
     request: &Request<'_>,
     mut group: OffsetFetchRequestGroup,

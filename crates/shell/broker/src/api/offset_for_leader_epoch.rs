@@ -1,7 +1,7 @@
 //! OffsetForLeaderEpoch (key 23), versions 2–4: the end offset of a leader epoch, which lets a fetcher detect log truncation after a
 //! leader change (KIP-101, KIP-279, KIP-320).
 //!
-//! v3 replica id · v4 flexible.
+//! Version 3 adds the replica id. Version 4 uses the flexible encoding.
 
 use headwater_base::{AclOperation, ErrorCode, LeaderEpoch, Resource};
 use headwater_protocol::api::ApiKey;
@@ -19,7 +19,7 @@ pub const ROW: Row = Row { key: ApiKey::OffsetForLeaderEpoch, decides: ApiHandle
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: OffsetForLeaderEpochRequest = request.decode(body)?;
-    // Followers send this request, and since KIP-320 consumers do too.
+    // Authorize followers by CLUSTER_ACTION on the cluster, and consumers (KIP-320) by DESCRIBE on each topic.
     let is_replica = request.allows_silently(AclOperation::ClusterAction, Resource::Cluster);
     let topics = message.topics.into_iter().map(|topic| {
         let allowed = is_replica || request.allows(AclOperation::Describe, Resource::Topic(&topic.topic));

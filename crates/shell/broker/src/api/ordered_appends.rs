@@ -1,7 +1,7 @@
 //! Appends that have to wait first: for schema validation, or for the coordinator of their transaction.
 //!
-//! A handler must not wait, and a producer's batches have to be appended in the order in which they came. So an append that waits
-//! is a task, and later ones of the same connection to the same partition wait for it.
+//! A request handler must not block, and a producer's batches must be appended in arrival order. So a delayed append runs as a separate
+//! task, and later appends from the same connection to the same partition wait for it.
 
 use std::sync::Arc;
 
@@ -23,7 +23,8 @@ pub(super) struct Append {
 }
 
 impl OrderedAppends {
-    /// Appends now if there is nothing to wait for.
+    /// Appends a batch immediately, or queues it if it must wait for schema validation, transaction verification or an earlier append to
+    /// the partition.
     pub(super) fn append(
         &self,
         broker: &Arc<Broker>,
@@ -67,7 +68,8 @@ impl OrderedAppends {
                 Ok(partition.append(&broker.runtime, &mut batch, acks, version, terms))
             };
             let pending = append.await.unwrap_or_else(|refused| PendingAppend::Made(Err(refused)));
-            // A queued append's order is already fixed. If the connection has closed, there is no receiver.
+            // Let the next append proceed, because this one's order is now fixed. Ignore send errors: the receivers are gone if the
+            // connection has closed.
             let _ = made.send(());
             let _ = sender.send(pending.made().await);
         });

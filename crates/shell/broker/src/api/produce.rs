@@ -235,7 +235,8 @@ fn admit<'b>(
     Ok((partition, batch, acks))
 }
 
-/// With acks=0 the only way to report an error is to close the connection, which makes the client refresh its metadata.
+/// Completes an acks=0 Produce request without a response. If an append failed, closes the connection: that is the only way to report the
+/// error, and makes the client refresh its metadata.
 fn silent(topics: &[Topic]) -> Result<Reply, Close> {
     for topic in topics {
         for (index, append) in &topic.appends {

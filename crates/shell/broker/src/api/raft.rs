@@ -18,7 +18,8 @@ use headwater_raft::messages as raft;
 
 use super::{ApiHandler, ControllerRequest, Reply, Row, Scope};
 
-/// The row of an API that needs `$operation` on the cluster, and reports errors in `error_code` and optionally `$message`.
+/// Builds the dispatch table entry of a Raft API that needs `$operation` on the cluster, and reports errors in `error_code` and
+/// optionally `$message`.
 macro_rules! row {
     ($request:ty, $operation:ident $(, $message:ident)?) => {
         Row {
@@ -61,7 +62,7 @@ impl ControllerRequest<'_> {
         let listener = Arc::clone(&self.peer.listener);
         self.answerer.later(async move {
             if scope == Scope::Broker && !quorum.status().is_active {
-                // The request was forwarded, and no controller responded.
+                // On a broker listener, this is reached only if no controller responded to the forwarded request, so report a timeout.
                 return failed(ErrorCode::RequestTimedOut);
             }
             let response = quorum.serve(message.into(), listener).await.and_then(|mut response| {

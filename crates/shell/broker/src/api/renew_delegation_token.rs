@@ -1,6 +1,7 @@
 //! RenewDelegationToken (key 39), versions 1 and 2 (KIP-48): extends a token's expiry time.
 //!
-//! Allowed for the owner and the renewers, regardless of ACLs. The controller decides (`headwater_controller`, `delegation_tokens.rs`).
+//! Only a token's owner and renewers may renew it, regardless of ACLs. The controller checks this (`headwater_controller`,
+//! `delegation_tokens.rs`).
 
 use headwater_base::ErrorCode;
 use headwater_controller::{RenewDelegationToken, TokenChange};

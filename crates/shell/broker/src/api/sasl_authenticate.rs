@@ -1,6 +1,6 @@
 //! SaslAuthenticate (key 36), versions 0–2: a message of the mechanism that SaslHandshake chose.
 //!
-//! v1 session lifetime (KIP-368) · v2 is flexible.
+//! Version 1 adds the session lifetime (KIP-368). Version 2 uses the flexible encoding.
 //!
 //! `connection/authentication.rs` handles this request during authentication. At any other time it gets ILLEGAL_SASL_STATE here.
 

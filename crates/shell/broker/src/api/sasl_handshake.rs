@@ -1,6 +1,6 @@
 //! SaslHandshake (key 17), versions 0–1: a client selects a SASL mechanism.
 //!
-//! v0 is followed by raw SASL messages · v1 by SaslAuthenticate.
+//! After a version 0 handshake the client sends raw SASL messages; after version 1 it sends SaslAuthenticate requests.
 //!
 //! `connection/authentication.rs` handles this request during authentication. At any other time it gets ILLEGAL_SASL_STATE here.
 

@@ -1,6 +1,6 @@
 //! StreamsGroupDescribe (key 89), versions 0–1: streams groups with their topologies, members and tasks (KIP-1071).
 //!
-//! v1 the assignor, and the topology description (KIP-1331). None is stored, as in Kafka without a plugin.
+//! Version 1 adds the assignor and the topology description (KIP-1331). This broker stores no descriptions, like Kafka without a plugin.
 
 use std::rc::Rc;
 
@@ -35,7 +35,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             .answerer
             .now(&StreamsGroupDescribeResponse { groups: groups.collect(), throttle_time_ms: 0 }));
     }
-    // Kafka's order: unauthorized groups, invalid ids, then the others.
+    // List the results in Kafka's order: unauthorized groups, then invalid group ids, then the remaining groups.
     let (allowed, denied): (Vec<String>, Vec<String>) =
         group_ids.into_iter().partition(|id| request.allows(AclOperation::Describe, Resource::Group(id)));
     let (invalid, valid): (Vec<String>, Vec<String>) = allowed.into_iter().partition(String::is_empty);

@@ -1,6 +1,6 @@
 //! StreamsGroupHeartbeat (key 88), versions 0–1: a member of a streams group joins, reconciles its tasks or leaves (KIP-1071).
 //!
-//! v1 the acceptable recovery lag, and the status MISSING_CLIENT_TAGS.
+//! Version 1 adds the acceptable recovery lag and the status MISSING_CLIENT_TAGS.
 //!
 //! UNSUPPORTED_VERSION while `streams.version` is 0 or `group.coordinator.rebalance.protocols` omits `streams`.
 //!
@@ -37,7 +37,7 @@ const STREAMS_VERSION: &str = "streams.version";
 const CREATE_TOPICS_VERSION: i16 = 7;
 /// How long a heartbeat waits for internal topics. The next heartbeat tries again.
 const CREATE_TIMEOUT_MS: u16 = 5_000;
-/// How many failed topics a status names.
+/// The maximum number of failed internal topic creations that a heartbeat's status message lists.
 const FAILURES_IN_STATUS: usize = 3;
 
 /// Whether streams groups are served (`KafkaApis.isStreamsGroupProtocolEnabled`). If not, the remedy is logged: Kafka's response

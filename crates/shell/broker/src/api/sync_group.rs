@@ -1,6 +1,6 @@
 //! SyncGroup (key 14), versions 0–5: the group leader submits the assignments, and each member receives its own.
 //!
-//! v3 static members · v5 protocol type and name.
+//! Version 3 adds static members. Version 5 adds the protocol type and name.
 
 use headwater_base::{AclOperation, ErrorCode, Resource};
 use headwater_protocol::api::ApiKey;

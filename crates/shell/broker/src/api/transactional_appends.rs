@@ -1,5 +1,5 @@
-//! Appends of transactions, which wait for the transaction's coordinator where nothing of the transaction is in the partition's
-//! log yet (`AddPartitionsToTxnManager`).
+//! Verifies a transaction with its coordinator before the transaction's first batch is appended to a partition
+//! (`AddPartitionsToTxnManager`).
 
 use std::time::Duration;
 
@@ -87,7 +87,8 @@ impl VerificationRequest {
         let mut delays = Delays::new(FIRST_PAUSE, longest);
         loop {
             let answer = self.attempt(broker).await;
-            // The previous transaction's markers are being written. Retrying here is faster than a retry by the producer.
+            // Retry CONCURRENT_TRANSACTIONS in the broker while the previous transaction's markers are written; that is faster than a
+            // retry by the producer.
             if answer == ErrorCode::ConcurrentTransactions && self.adds && broker.runtime.now() < deadline {
                 broker.runtime.sleep(delays.next_delay()).await;
                 continue;
@@ -95,7 +96,7 @@ impl VerificationRequest {
             return match answer {
                 ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
                 ErrorCode::ConcurrentTransactions if self.adds => answer,
-                // NOT_ENOUGH_REPLICAS is the error that old producers retry without refreshing their metadata.
+                // Map retriable coordinator errors to NOT_ENOUGH_REPLICAS, which old producers retry without refreshing their metadata.
                 ErrorCode::ConcurrentTransactions
                 | ErrorCode::CoordinatorLoadInProgress
                 | ErrorCode::CoordinatorNotAvailable

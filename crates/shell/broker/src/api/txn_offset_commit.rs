@@ -1,10 +1,10 @@
 //! TxnOffsetCommit (key 28), versions 0–6: stores offsets that take effect when the transaction commits.
 //!
-//! v3 member id and generation (KIP-447) · v4 TRANSACTION_ABORTABLE · v5 adds the offsets to the transaction (KIP-890) ·
-//! v6 topic ids, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
+//! Version 3 adds the member id and generation (KIP-447), and version 4 TRANSACTION_ABORTABLE. From version 5 the request also adds the
+//! offsets partition to the transaction (KIP-890). Version 6 adds topic ids, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
 //!
-//! The offsets are transactional records in the group's partition of `__consumer_offsets`, so the transaction coordinator is asked
-//! first, as for a producer's records.
+//! The offsets are written as transactional records to the group's `__consumer_offsets` partition. So the transaction is first verified
+//! with its coordinator, as for a Produce request.
 
 use std::sync::Arc;
 
@@ -105,9 +105,11 @@ async fn commit(
             ErrorCode::TransactionAbortable if version < ABORTABLE_FROM => {
                 return Err(ErrorCode::InvalidTxnState);
             }
-            // Map the retriable error of Produce to the retriable error of offset commits.
+            // Transaction verification reports a retriable failure as NOT_ENOUGH_REPLICAS, for Produce. Return COORDINATOR_NOT_AVAILABLE
+            // instead, which TxnOffsetCommit clients retry.
             ErrorCode::NotEnoughReplicas => return Err(ErrorCode::CoordinatorNotAvailable),
-            // With this error the client retries without looking up the group coordinator again.
+            // Map a network error to COORDINATOR_LOAD_IN_PROGRESS, which the client retries without looking up the group coordinator
+            // again.
             ErrorCode::NetworkException => return Err(ErrorCode::CoordinatorLoadInProgress),
             error => return Err(error),
         }

@@ -1,6 +1,6 @@
 //! UnregisterBroker (key 64), version 0 (KIP-631).
 //!
-//! The controller decides (`headwater_controller`, `unregister_broker.rs`).
+//! The active controller processes this request; the logic is in `unregister_broker.rs` of `headwater_controller`.
 
 use headwater_base::AclOperation;
 use headwater_controller::ApiError;

@@ -1,6 +1,6 @@
 //! UnregisterController (key 94), version 0 (KIP-1312).
 //!
-//! The controller decides (`headwater_controller`, `unregister_controller.rs`).
+//! The active controller processes this request; the logic is in `unregister_controller.rs` of `headwater_controller`.
 
 use headwater_base::AclOperation;
 use headwater_controller::ApiError;

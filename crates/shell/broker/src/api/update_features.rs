@@ -23,7 +23,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }
     let (controller, version) = (request.controller(), request.version);
     Ok(request.answerer.later(async move {
-        // Kafka ignores the timeout of this request.
+        // Wait for the controller without a timeout, because Kafka ignores this request's `timeout_ms`.
         match controller.ask(UpdateFeatures { request: message, version }, None).await {
             Ok(answer) => answer,
             Err(error) => failed(error),

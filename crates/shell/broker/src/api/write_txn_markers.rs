@@ -1,7 +1,7 @@
 //! WriteTxnMarkers (key 27), versions 1–2: appends commit and abort markers to partitions that this broker leads.
 //!
-//! v2 the level of `transaction.version` (KIP-1228). Coordinators on other brokers send it, and `kafka-transactions --abort` for
-//! a transaction that hangs.
+//! Version 2 adds the `transaction.version` level (KIP-1228). The request comes from coordinators on other brokers, and from
+//! `kafka-transactions --abort` for a hanging transaction.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

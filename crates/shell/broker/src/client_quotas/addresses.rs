@@ -52,7 +52,7 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
                 Err(error) => tracing::warn!(host, %error, "cannot find the address of a host with a quota"),
             }
         }
-        // Skip the update if the quotas have changed again meanwhile.
+        // Publish the quotas with the resolved addresses, unless the quotas changed again during the DNS lookups.
         current.compare_and_swap(&rates, Arc::new(all));
     });
 }

@@ -31,7 +31,7 @@ pub use meter::{ClientMeter, QuotaUsage};
 /// The number of meters from which idle ones are removed.
 const SWEEP_FROM: usize = 1_000;
 
-/// Kind, user and client id; one of the names may be empty.
+/// Identifies a quota's usage meter by quota type, user and client id. Either the user or the client id may be empty.
 type MeterKey = (QuotaKind, String, String);
 
 pub struct ClientQuotas {
@@ -174,7 +174,7 @@ impl ClientQuotas {
     }
 }
 
-/// Applies quota changes from the metadata.
+/// A metadata subscriber that applies changes of client quotas.
 pub struct QuotaFollower(pub Arc<ClientQuotas>);
 
 impl Subscriber for QuotaFollower {

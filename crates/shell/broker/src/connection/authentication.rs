@@ -6,7 +6,7 @@
 //! | `Handshake` | SaslHandshake | `Exchange` |
 //! | `Exchange` | SASL messages, in SaslAuthenticate or, after SaslHandshake v0, raw | all requests, once authenticated |
 //!
-//! Any other request closes the connection. A failed authentication gets its response after
+//! A request that the current SASL state does not allow closes the connection. A failed authentication gets its response after
 //! `connection.failed.authentication.delay.ms`, and the connection is then closed. A client may re-authenticate with the same mechanism
 //! and user (KIP-368). A client that used a token must do so before the token expires.
 //!
@@ -99,7 +99,7 @@ impl Login {
         self.logins.max_receive_bytes.min(MAX_LOGIN_BYTES)
     }
 
-    /// Whether the next frame is a mechanism's message without a header.
+    /// Whether the next frame is a raw SASL message without a Kafka request header, as after SaslHandshake v0.
     #[must_use]
     pub fn is_bare(&self) -> bool {
         matches!(self.state, State::Exchange { is_bare: true, .. })
@@ -123,7 +123,7 @@ impl Login {
         }
         match (&self.state, key) {
             (State::Start, ApiKey::ApiVersions) => {
-                // After an unsupported version the client sends ApiVersions again.
+                // Stay in the initial state if the ApiVersions version is unsupported, because the client then sends ApiVersions again.
                 if version <= max {
                     self.state = State::Handshake;
                 }
@@ -153,7 +153,7 @@ impl Login {
         let answer =
             request.answerer.answer(&SaslHandshakeResponse { error_code: error_code.code(), mechanisms });
         let Some(mechanism) = chosen else {
-            // The client chose the text, so it is cut and quoted.
+            // Truncate and quote the mechanism name in the error, because the client controls it.
             let named: String = message.mechanism.chars().take(64).collect();
             return Ok(failed(request, answer, format!("Unsupported SASL mechanism {named:?}")));
         };
@@ -267,7 +267,7 @@ struct Users<'a> {
     image: &'a Image,
     server: &'a SharedServer,
     listener: &'a str,
-    /// Receives the groups of an accepted token.
+    /// Set during authentication to the user groups in the accepted bearer token.
     groups: Cell<Groups>,
 }
 

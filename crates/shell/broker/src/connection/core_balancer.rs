@@ -27,7 +27,7 @@ struct Core {
     looked: AtomicU64,
     used: AtomicU64,
     busy: AtomicU32,
-    /// How many migrations there were.
+    /// The number of connection migrations that this core has started.
     migrations: AtomicU64,
     ongoing: Mutex<Option<Ongoing>>,
 }
@@ -36,7 +36,7 @@ struct Core {
 struct Ongoing {
     migration: Migration,
     until: Tick,
-    /// How many connections have seen this migration.
+    /// The number of the core's connections that have checked whether this migration moves them.
     seen: usize,
 }
 
@@ -51,7 +51,7 @@ impl Core {
     }
 }
 
-/// The cores of a node.
+/// Balances connections across a node's CPU cores by their load.
 #[derive(Debug)]
 pub struct CoreBalancer {
     cores: Vec<Core>,
@@ -105,7 +105,7 @@ impl CoreBalancer {
 pub struct CoreSlot {
     balancer: Arc<CoreBalancer>,
     core: usize,
-    /// The last migration from the core that this connection has seen.
+    /// The sequence number of the core's last migration that this connection has checked.
     seen: u64,
 }
 

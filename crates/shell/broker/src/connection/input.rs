@@ -8,7 +8,8 @@
 
 use std::cell::RefCell;
 
-/// Size of a core's scratch buffer, and the most that a connection holds of a frame without a reservation.
+/// The size of each core's shared read buffer. It is also the most that a connection may buffer of a request without reserving request
+/// memory.
 pub const SCRATCH_BYTES: usize = 64 * 1024;
 
 /// How many bytes are read into the scratch buffer after a large frame.
@@ -23,7 +24,7 @@ pub fn is_real(len: usize, arrived: usize, last_large: usize) -> bool {
 
 thread_local! {
     static SCRATCH: RefCell<Vec<u8>> = RefCell::new(vec![0; SCRATCH_BYTES]);
-    /// Buffers of large frames that are free for reuse on this core: their pages are already touched.
+    /// This core's pool of reusable buffers for large request frames. Reusing them avoids the page faults of new allocations.
     static FREE: RefCell<Vec<Vec<u8>>> = const { RefCell::new(Vec::new()) };
 }
 

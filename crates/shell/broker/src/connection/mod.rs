@@ -93,7 +93,7 @@ impl Ended {
 /// A connection's state.
 pub struct Connection {
     transport: Transport,
-    /// The role that handles the requests.
+    /// The server, broker or controller, that handles this connection's requests.
     server: Server,
     shared: Arc<SharedServer>,
     peer: Rc<Peer>,
@@ -101,7 +101,7 @@ pub struct Connection {
     handshake: Option<(Pin<Box<Sleep>>, Arc<Tls>)>,
     /// During SASL authentication: its state and deadline.
     login: Option<(Login, Pin<Box<Sleep>>)>,
-    /// Why the connection ends once everything is written.
+    /// If set, the connection closes for this reason once all pending responses are written.
     ending: Option<String>,
     reader: RequestReader,
     responses: ResponseQueue,
@@ -110,7 +110,7 @@ pub struct Connection {
     active: Arc<AtomicU64>,
     /// Whether a complete request has arrived. Until then bytes do not reset the idle timer, which acts as a deadline.
     has_request: bool,
-    /// The current core and the migration target. No new requests start while a migration is pending.
+    /// The core that runs the connection. While `next_slot` names a core to migrate to, no new requests start.
     slot: CoreSlot,
     next_slot: Option<CoreSlot>,
     meter: Meter,
@@ -206,7 +206,7 @@ impl Connection {
                 Err(ended) => return Poll::Ready(ended),
             };
             if !(answered || wrote || read) {
-                // A wake-up without any work has not refreshed `clock`, so skip the migration check.
+                // Check for a migration to another core only if this poll did some work; otherwise the cached `clock` is stale.
                 let moves = round > 0 && self.is_to_move();
                 return if moves { Poll::Ready(Ended::Moving) } else { Poll::Pending };
             }
@@ -221,8 +221,8 @@ impl Connection {
         Poll::Pending
     }
 
-    /// Whether the connection should migrate and has no work left here. It stays if a response may take minutes: during that time no
-    /// later request would start, and a disconnect would go unnoticed.
+    /// Whether the connection should move to another core now, which requires it to be idle. No move is planned while a pending response
+    /// may take minutes, because until the move no further request would be read and a disconnect would go unnoticed.
     fn is_to_move(&mut self) -> bool {
         if !self.transport.can_move() {
             return false;
@@ -281,7 +281,8 @@ impl Connection {
     }
 
     fn may_read(&self) -> bool {
-        // A large frame holds reserved memory that other connections may wait for, so it is read to its end.
+        // Pause reading during a core migration or throttling, except to finish a large frame: it holds reserved memory that other
+        // connections may be waiting for.
         let is_paused = self.next_slot.is_some() || self.responses.is_muted();
         let is_stranger = self.login.is_some() && self.peer.session.is_none();
         if is_stranger && !(self.responses.is_empty() && self.output.is_empty()) {
@@ -350,7 +351,7 @@ impl Connection {
     fn opened(&mut self) -> Result<(), Ended> {
         let Some((_, tls)) = self.handshake.take() else { return Ok(()) };
         let name = self.transport.peer_name().map_err(Ended::reading)?;
-        // On a SASL listener, SASL determines the principal.
+        // Derive the principal from the client certificate only without SASL; on a SASL listener, SASL determines it.
         if let Some(name) = name.filter(|_| self.login.is_none()) {
             let peer = Peer::clone(&self.peer);
             let principal = tls.principal(&name).map_err(Ended::Refused)?;
@@ -422,7 +423,7 @@ impl Connection {
     fn start(&mut self, frame: &mut [u8]) -> Result<(), Ended> {
         let refused = |Close(why)| Ended::Refused(why);
         if let Some((login, _)) = self.login.as_mut().filter(|(login, _)| login.is_bare()) {
-            // A raw SASL message has no header, but the metrics need an API key.
+            // Count a raw SASL message as SaslAuthenticate: it has no request header, but the metrics need an API key.
             let answerer = ResponseEncoder { key: ApiKey::SaslAuthenticate, version: 0, correlation_id: 0 };
             let request = LoginRequest {
                 server: &self.shared,
@@ -466,7 +467,7 @@ impl Connection {
         Ok(())
     }
 
-    /// The quotas for which a request counts, if any client has one.
+    /// The client quotas that apply to a request; `None` if no quotas are configured or the request is inter-node traffic.
     fn limits(&self, header: &RequestHeader) -> Option<Arc<ClientLimits>> {
         let (peer, client_id) = (&self.peer, header.client_id.as_deref());
         let limits = self.shared.client_quotas.of(&peer.limits, &peer.principal.name, client_id)?;
@@ -555,7 +556,7 @@ impl Connection {
     }
 }
 
-/// Pairs an authentication with its deadline.
+/// Starts the timeout for a SASL authentication, and returns the authentication state with its timer.
 fn begin(shared: &SharedServer, login: Login) -> (Login, Pin<Box<Sleep>>) {
     (login, Box::pin(shared.runtime.sleep(LOGIN_TIME)))
 }

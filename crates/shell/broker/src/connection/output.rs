@@ -96,6 +96,6 @@ impl Output {
 pub enum NextWrite<'a> {
     /// Bytes to write.
     Bytes(&'a [u8]),
-    /// File, position and length to send.
+    /// Send a range of a file to the socket: the file, the byte position and the length.
     File(&'a Arc<dyn DiskFile>, u64, u64),
 }

@@ -90,7 +90,8 @@ pub struct ConnectionQuotas {
     left: Notify,
     /// Limits the log lines about rejected or delayed peers.
     lines: LineLimit,
-    /// A separate limit for the first log line about each address, which one address with many causes cannot exhaust.
+    /// A separate rate limit for the first rejection logged for each address, so that one address that is rejected for many reasons
+    /// cannot hide the others.
     first_lines: LineLimit,
     refused: Mutex<RefusedPeers>,
 }
@@ -140,7 +141,7 @@ impl ConnectionQuotas {
                 }
             }
             let wait = if now < until { until.since(now).min(LOOK_EVERY) } else { LOOK_EVERY };
-            // Check again after either a closed connection or the timeout.
+            // Check the connection limits again when a connection closes or the wait times out.
             let _ = runtime.timeout(wait, left).await;
         }
     }
@@ -213,7 +214,7 @@ impl ConnectionQuotas {
         Err(NotAdmitted { why: format!("the quota connection_creation_rate ({limit}) is reached"), held })
     }
 
-    /// Logs that a peer was refused, or counts it for the next line.
+    /// Logs a rejected connection or, if logging is rate-limited, counts it for the next log line.
     pub fn refused(&self, now: Tick, peer: SocketAddr, listener: &str, why: &str) {
         let admit = |is_first| if is_first { &self.first_lines } else { &self.lines }.admit(now);
         let cause = format!("{listener} {why}");
@@ -265,7 +266,7 @@ impl Counts {
         wait.max(record(rate, windows, most, now_ms))
     }
 
-    /// Removes a rejected connection from the rates.
+    /// Subtracts a rejected connection from the broker-wide and per-listener connection creation rates.
     fn take_back(&mut self, config: &NodeConfig, windows: Windows, listener: &Arc<str>, now_ms: u64) {
         if !is_protected(config, listener) && is_limit(config.network.max_connection_creation_rate) {
             self.rate.record(windows, -1.0, now_ms);

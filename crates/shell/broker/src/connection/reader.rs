@@ -36,11 +36,12 @@ pub(super) enum Read<T> {
 
 /// The next frame in the unhandled bytes.
 pub(super) enum NextFrame {
-    /// A frame of this length.
+    /// A complete request frame of this length is available.
     Whole(usize),
     /// The beginning of a frame of this length, which needs a dedicated buffer.
     LargeFrameState(usize),
-    /// Too few bytes to decide, or part of a frame that will fit the scratch buffer.
+    /// More bytes must be read: either the frame's size is not known yet, or the frame is incomplete and small enough for the scratch
+    /// buffer.
     Incomplete,
 }
 

@@ -67,7 +67,7 @@ impl ResponseQueue {
         self.mute.is_some()
     }
 
-    /// Stops reading until `until`.
+    /// Mutes the connection for throttling: no further requests are read before `until`.
     pub(super) fn mute(&mut self, runtime: &Runtime, until: Tick) {
         if self.mute.as_ref().is_none_or(|(_, known)| *known < until) {
             self.mute = Some((Box::pin(runtime.sleep_until(until)), until));

@@ -14,7 +14,7 @@ use headwater_runtime::{Runtime, Tick};
 use crate::client_quotas::ClientLimits;
 use crate::request::{Response, Scope};
 
-/// Whether only brokers and controllers send this API on such a listener. Their traffic is exempt from quotas.
+/// Whether this API, on a listener of this `scope`, is used only between brokers and controllers. Such traffic is exempt from quotas.
 pub(super) fn is_of_nodes(key: ApiKey, scope: Scope) -> bool {
     let is_metadata = scope == Scope::Controller && key == ApiKey::Fetch;
     is_metadata
@@ -46,7 +46,7 @@ pub(super) struct Metered {
     limits: Arc<ClientLimits>,
     /// The thread time that the request has used.
     busy: Duration,
-    /// The end of the throttling for the produced bytes.
+    /// The time until which the client is throttled for exceeding its produce byte quota.
     wait_until: Tick,
 }
 
@@ -79,7 +79,7 @@ impl Metered {
 
     /// Charges a completed request and sets `throttle_time_ms` in its response. Returns the end of the throttling.
     pub(super) fn answered(self, key: ApiKey, response: &mut Response, now: Tick) -> Tick {
-        // The throttle time already set for the controller mutation quota.
+        // Start from the throttle time that the controller mutation quota has already set in the response.
         let told = response.throttle_time();
         if response.is_of_node {
             return now + told;

@@ -37,7 +37,8 @@ pub(super) fn write(
             },
             Err(error) => {
                 if output.is_at_file() && !is_of_socket(&error) {
-                    // The response is partly sent and cannot be changed. The client's retry gets a proper response.
+                    // Close the connection, because a partly sent response cannot be replaced by an error. The client's retry gets a
+                    // proper response.
                     tracing::error!(%error, "cannot send records from a segment file; closing the connection");
                 }
                 return Err(error);

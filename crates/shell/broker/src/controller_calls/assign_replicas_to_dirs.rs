@@ -34,7 +34,7 @@ pub(crate) async fn assign_replicas_to_dirs(
             .collect(),
     };
     match broker.quorum.ask(request).await {
-        // Ignore per-partition errors: such a partition was deleted meanwhile.
+        // Check only the response's top-level error. A per-partition error means that the partition has since been deleted.
         Ok(answer) if answer.error_code == 0 => Ok(()),
         Ok(answer) => Err(ErrorCode::from_code(answer.error_code).name().to_owned()),
         Err(error) => Err(error.to_string()),

@@ -16,7 +16,8 @@ use crate::silent_brokers;
 
 /// How long a stopping broker waits for the controller's permission.
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(30);
-/// The shutdown heartbeat timeout on one of several voters. The last nodes of a stopping cluster have no majority.
+/// The timeout of a controlled shutdown heartbeat on a node that is one of several voters. It is short because the last nodes of a
+/// stopping cluster have no quorum to respond.
 const MAJORITY_WAIT: Duration = Duration::from_millis(1_500);
 /// The interval between heartbeats during controlled shutdown.
 const SHUTDOWN_ASK: Duration = Duration::from_millis(50);
@@ -52,7 +53,8 @@ pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
     let short_interval =
         silent_brokers::heartbeat_interval(broker.config.file()).map_or(interval, |it| it.min(interval));
     loop {
-        // The failover timeout does not apply to the active controller's own broker.
+        // The broker on the active controller's node keeps the normal heartbeat interval, because the short failover timeout does not
+        // apply to it.
         let interval = if statuses.get().is_active { interval } else { short_interval };
         let elected = statuses.wait_for(|status| status.leader_id.is_some() && status.epoch != told_epoch);
         let awaited = images
@@ -60,7 +62,7 @@ pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
         if let Either3::First(Err(_)) | Either3::Second(Err(_)) =
             select3(elected, awaited, broker.runtime.sleep(interval)).await
         {
-            // The quorum's task has ended.
+            // Stop sending heartbeats, because the metadata quorum task has ended.
             return;
         }
         (told_epoch, told_offset) = (statuses.get().epoch, images.get().provenance.offset);

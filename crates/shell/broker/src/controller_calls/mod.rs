@@ -61,13 +61,13 @@ impl Broker {
         }
         let _turn = self.refilling.acquire(1).await;
         loop {
-            // The previous holder of the permit may have fetched a block.
+            // Try the current producer id block again: another task may have refilled it while this one waited for the permit.
             if let Some(id) = self.producer_ids.take() {
                 return Ok(id);
             }
             let request =
                 AllocateProducerIdsRequest { broker_id: self.node_id.0, broker_epoch: self.broker_epoch() };
-            // A broker without a block returns COORDINATOR_LOAD_IN_PROGRESS, whatever the cause.
+            // Report any failure to allocate a producer id block as the retriable COORDINATOR_LOAD_IN_PROGRESS.
             let answer = self.quorum.ask(request).await.map_err(|_| ErrorCode::CoordinatorLoadInProgress)?;
             match ErrorCode::from_code(answer.error_code) {
                 ErrorCode::None => {

@@ -1,8 +1,9 @@
-//! The task of one coordinator: decides, appends, applies, and releases replies after the commit.
+//! The task of one coordinator partition: it runs each operation on the state machine, appends and applies the resulting records, and
+//! sends the reply once they are committed.
 //!
-//! One decision is one batch, unless it has many independent records. Its replies and effects are released once its own records and all
-//! earlier records of the same key are committed ([`super::pending`]), so they never depend on state that could still be lost. The task
-//! ends with its leadership.
+//! The records of one coordinator operation form one batch, unless there are many independent ones. Its replies and side effects are
+//! released once those records and all earlier ones of the same key are committed ([`super::pending`]), so they never depend on state
+//! that could still be lost. The task ends when the broker stops leading the partition.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,9 +31,9 @@ use super::{
     TransactionEnd,
 };
 
-/// The retry delay for a timer whose decision could not be written.
+/// The retry delay after the records from an expired state machine timer could not be appended.
 const RETRY_MS: i64 = 1_000;
-/// The retry delay for an effect's outcome that could not be written.
+/// The retry delay after the records of a side effect's follow-up operation could not be appended.
 const OUTCOME_RETRY: Duration = Duration::from_millis(100);
 /// How often a coordinator that failed to load checks whether its partition is still damaged.
 const DAMAGE_POLL: Duration = Duration::from_secs(1);
@@ -70,10 +71,10 @@ struct Driver<S: CoordinatorService> {
     start: Start<S>,
     machine: S::Machine,
     next_ticket: u64,
-    /// The requests that await a reply, by ticket.
+    /// The reply channels of pending requests, by the sequence number (ticket) of their operation.
     waiting: BTreeMap<u64, ReplySender>,
     pending: Pending<Release<S::Machine>>,
-    /// Effects in the order of their commits; the first [`CoordinatorService::EFFECTS_AT_ONCE`] are under way.
+    /// The side effects of committed operations, in commit order. Only the first [`CoordinatorService::EFFECTS_AT_ONCE`] are running.
     effects: Vec<LocalBoxFuture<'static, Outcome<S::Machine>>>,
     lines: LineLimit,
 }
@@ -102,7 +103,8 @@ async fn load<S: CoordinatorService>(
             return None;
         }
         while partition.damage() == damage {
-            // A dropped message fails with NOT_COORDINATOR. The queue closes when the leadership ends.
+            // Drop queued requests while the partition is damaged, which fails them with NOT_COORDINATOR. Stop when the queue closes at
+            // the end of the leadership.
             if let Ok(message) = runtime.timeout(DAMAGE_POLL, messages.recv()).await {
                 drop(message?);
                 status.queued.fetch_sub(1, Ordering::Relaxed);
@@ -134,7 +136,8 @@ pub(super) async fn run<S: CoordinatorService>(
         lines: LineLimit::new(),
     };
     if let Some(committed) = partition.wait_for_end() {
-        // Treat the previous leader's uncommitted records as a pending batch that affects all keys.
+        // Make responses for all groups and transactional ids wait until the previous leader's uncommitted records are committed, because
+        // the loaded state already includes them.
         driver.pending.appended(committed, None);
     }
     driver.with_context(|machine, context| machine.loaded(context));
@@ -197,7 +200,7 @@ impl<S: CoordinatorService> Driver<S> {
 
     fn release(&mut self, released: Release<S::Machine>) {
         match released {
-            // The send fails if the client's connection has closed, which is harmless.
+            // Ignore a failure to send the reply, which only means that the client's connection has closed.
             Release::Reply(sender, reply) => drop(sender.send(Ok(reply))),
             Release::Ended(sender) => drop(sender.send(Ok(()))),
             Release::Effect(effect) => {
@@ -234,7 +237,7 @@ impl<S: CoordinatorService> Driver<S> {
                 metrics.processing_time.record_shared(self.runtime.now().since(began));
             }
             Message::EndTransaction(end, sender) => match self.end_transaction(end).await {
-                // A transaction marker may change any key.
+                // Hold the reply until all pending batches are committed, because a transaction marker may affect any key.
                 Ok(()) => {
                     if let Some(released) = self.pending.hold(None, Release::Ended(sender)) {
                         self.release(released);
@@ -244,13 +247,14 @@ impl<S: CoordinatorService> Driver<S> {
                 Err(Failure::Ended(error)) => return Err(error),
             },
             Message::Inspect(look) => look(&self.machine),
-            // Only a wake-up: the loop checks for changed topics before the next message.
+            // `TopicsChanged` only wakes the loop, which checks for changed topics before the next message.
             Message::TopicsChanged => {}
         }
         Ok(())
     }
 
-    /// Applies the outcome of an effect. Retries after temporary errors such as too few replicas or a full disk.
+    /// Runs the coordinator operation that records the result of a completed side effect. Retries after temporary errors such as too few
+    /// replicas or a full disk.
     async fn follow_up(&mut self, outcome: Outcome<S::Machine>) -> Result<(), ErrorCode> {
         let refusal = self.operate(outcome(), None, None).await?;
         if refusal.is_some_and(|error| error != ErrorCode::UnknownServerError) {
@@ -264,7 +268,8 @@ impl<S: CoordinatorService> Driver<S> {
         Ok(())
     }
 
-    /// Runs an operation and returns the error if it was not applied. Operations that result from effects have no sender.
+    /// Runs a coordinator operation, and returns its error code if it was rejected. `sender` receives the response; it is `None` for
+    /// internal follow-up operations.
     async fn operate(
         &mut self,
         operation: BoxedOperation<S::Machine>,
@@ -284,7 +289,7 @@ impl<S: CoordinatorService> Driver<S> {
             Ok(()) => Ok(None),
             Err(Failure::Refused(error)) => {
                 if let Some(sender) = self.waiting.remove(&ticket) {
-                    // The send fails if the client's connection has closed, which is harmless.
+                    // Ignore a failure to send the error, which only means that the client's connection has closed.
                     let _ = sender.send(Err(error));
                 }
                 Ok(Some(error))
@@ -293,7 +298,8 @@ impl<S: CoordinatorService> Driver<S> {
         }
     }
 
-    /// Decides, appends and applies. Replies and effects are released once the records of `key` (all keys if `None`) are committed.
+    /// Runs a coordinator operation, appends its records to the log and applies them to the state. Its responses and side effects wait
+    /// until the records of `key` (all keys if `None`) are committed.
     async fn decide(
         &mut self,
         key: Option<&str>,

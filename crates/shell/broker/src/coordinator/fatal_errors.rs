@@ -1,11 +1,11 @@
-//! A coordinator returns a fatal error only after it has proved that it is still the leader.
+//! Before a coordinator returns an error that a producer cannot recover from, it confirms its leadership by committing a record.
 //!
-//! A deposed coordinator that does not know it yet cannot commit, but it can still reject a request by its stale state, and a producer
-//! does not recover from such an error. So the coordinator first commits a record, and then decides again. The second decision sees
-//! everything that any coordinator had committed when the request arrived. Apache Kafka returns the first decision.
+//! A coordinator that has unknowingly lost leadership cannot commit, but could still reject a request from stale state with an error that
+//! is fatal to the producer. So before returning a fatal error, the coordinator commits a record and evaluates the request again, now
+//! seeing everything that any coordinator had committed when the request arrived. Apache Kafka returns the first result.
 //!
-//! A static member of a group does not recover from being fenced either. There the first decision is returned after the commit: to
-//! repeat a JoinGroup would fence the member's successor.
+//! A fenced static group member cannot recover either. For it, the coordinator confirms its leadership with a commit but returns the
+//! original result, because repeating a JoinGroup would fence the member's successor.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,7 +33,7 @@ pub(crate) trait MayBeFatal {
 
 impl MayBeFatal for ErrorCode {
     fn is_fatal(&self) -> bool {
-        // Older clients get TRANSACTION_ABORTABLE as INVALID_TXN_STATE.
+        // TRANSACTION_ABORTABLE also counts as fatal, because older clients receive it as INVALID_TXN_STATE.
         matches!(
             self,
             Self::ProducerFenced
@@ -83,7 +83,8 @@ fatal_by_error_code!(JoinGroupResponse, SyncGroupResponse, ConsumerGroupHeartbea
 fatal_by_partition!(OffsetCommitResponse, TxnOffsetCommitResponse);
 
 impl GroupCoordinators {
-    /// Like `ask_verified`, but confirms the leadership before it returns a fatal error to a member.
+    /// Submits a group operation, as `ask_verified` does, but confirms that this broker is still the coordinator before returning a fatal
+    /// error to a member.
     pub(crate) fn ask_confirmed<O>(
         self: &Arc<Self>,
         operation: O,

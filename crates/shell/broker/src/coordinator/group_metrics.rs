@@ -27,7 +27,7 @@ pub struct GroupMetrics {
     pub classic_rebalances: Counter,
     /// New epochs of streams groups.
     pub streams_rebalances: Counter,
-    /// New epochs of consumer groups.
+    /// The number of consumer group rebalances, counted as group epoch bumps.
     pub consumer_rebalances: Counter,
     events: Mutex<EventCounts>,
 }

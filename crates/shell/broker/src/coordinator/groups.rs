@@ -35,7 +35,8 @@ pub struct GroupService {
     config: Arc<LiveConfig>,
     /// The metrics shared by all group coordinators.
     pub metrics: GroupMetrics,
-    /// The `Group:` principals of each user at its last heartbeat, for the resolution of regular expressions that it may start.
+    /// The `Group:` principals of each user at its last heartbeat, used to authorize topics when that user's regex subscription is
+    /// resolved.
     user_groups: Arc<Mutex<BTreeMap<Principal, Groups>>>,
 }
 
@@ -120,8 +121,8 @@ impl CoordinatorService for GroupService {
         machine.group_ids()
     }
 
-    /// The record's group and its position in the deletion order. Apache Kafka rejects a log in which a group is deleted before its
-    /// members, or a member before its assignments.
+    /// Decodes a record key into its group id and its rank in the order in which a group's tombstones must be written. Apache Kafka
+    /// rejects a log in which a group is deleted before its members, or a member before its assignments.
     fn subject(record_key: &[u8]) -> Option<Subject> {
         let (key, part) = match RecordKey::decode(record_key).ok()? {
             RecordKey::OffsetCommit(key) => (key.group, None),

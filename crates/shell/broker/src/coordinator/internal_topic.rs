@@ -33,7 +33,7 @@ impl InternalTopic {
     ) -> Result<(), ErrorCode> {
         /// Limits logging, because clients keep retrying if the topic cannot be created.
         static LINES: LineLimit = LineLimit::new();
-        // Also check the metadata: all partitions may be on other brokers.
+        // Look for the topic in the cluster metadata as well as locally, because all its partitions may be on other brokers.
         if partitions.topic(self.name).is_some() || controller.image().topics.by_name(self.name).is_some() {
             return Ok(());
         }

@@ -47,7 +47,7 @@ impl<M: Machine> Replay for M {
         match M::decode(key, record.value) {
             Ok(Some(record)) => self.apply(offset, transaction, &record),
             Ok(None) => {}
-            // No coordinator can have acknowledged an undecodable record, and the other records remain valid.
+            // Log and skip an undecodable record: no coordinator can have acknowledged it, and the other records remain valid.
             Err(error) => tracing::error!(%offset, %error, "skipping an unreadable record of a coordinator"),
         }
     }
@@ -77,7 +77,7 @@ pub(super) async fn load<R: Replay>(
             current_leader_epoch: LeaderEpoch::NONE,
             last_fetched_epoch: LeaderEpoch::NONE,
         };
-        // The read verifies the batches, so it waits for the disk.
+        // Read on a background thread, because the read verifies the batches and so blocks on the disk.
         let shared = Arc::clone(partition);
         let read = partition.directory().background.run(move || shared.read(&request, None)).await;
         if read.error != ErrorCode::None {
@@ -91,7 +91,7 @@ pub(super) async fn load<R: Replay>(
 
 /// Applies the batches of a slice and returns the next offset, which is greater than `from`.
 ///
-/// Damage fails the load: a partial replay would silently roll back committed offsets and drop members.
+/// A corrupt batch fails the coordinator load, because a partial replay would silently roll back committed offsets and drop members.
 fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Result<(R, Offset), LoadError> {
     let length = usize::try_from(slice.len).map_err(|error| LoadError::Failed(error.to_string()))?;
     let mut bytes = vec![0; length];
@@ -101,7 +101,7 @@ fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Resul
     for batch in batches(&bytes) {
         let batch = match batch {
             Ok(batch) => batch,
-            // The size limit cut this batch off; the next slice begins with it.
+            // Stop at a batch that the read's size limit truncated; the next read begins with that batch.
             Err(BatchError::Truncated { .. }) if next > from => break,
             Err(error) => return Err(LoadError::Failed(format!("batch at offset {next}: {error}"))),
         };

@@ -5,7 +5,7 @@
 //! partition, decides on requests in arrival order, appends, applies, and holds responses and effects back until the records that they
 //! depend on are committed (`pending.rs`).
 //!
-//! A new kind of coordinator is a machine and a [`CoordinatorService`], as [`GroupService`] is for groups.
+//! To add a kind of coordinator, implement a state machine and a [`CoordinatorService`]; [`GroupService`] is an example.
 
 mod driver;
 mod fatal_errors;
@@ -58,10 +58,10 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// The coordinator's name in log messages.
     const NAME: &'static str;
 
-    /// The name of its data in log messages, such as "transactions".
+    /// What this coordinator stores, as named in log messages, such as "transactions".
     const CONTENT: &'static str;
 
-    /// The maximum number of effects that one coordinator runs concurrently.
+    /// How many side effects of committed operations, such as writing transaction markers, one coordinator runs concurrently.
     const EFFECTS_AT_ONCE: usize = 1;
 
     /// The current configuration of the state machine.
@@ -77,16 +77,17 @@ pub trait CoordinatorService: Send + Sync + 'static {
         5 * 1024 * 1024
     }
 
-    /// The keys of everything that a partition holds.
+    /// All group ids or transactional ids in a partition's state machine.
     fn keys(machine: &Self::Machine) -> BTreeSet<Arc<str>>;
 
-    /// The group or transactional id that a record key belongs to. Needed only for coordinator kinds that earlier builds had
-    /// (`relocation`).
+    /// The group id or transactional id in a record key. Only coordinators whose records may need `relocation` after an upgrade implement
+    /// this.
     fn subject(_record_key: &[u8]) -> Option<Subject> {
         None
     }
 
-    /// The record key whose tombstone deletes `key` even if that record was never written, as for a group with only offsets.
+    /// The record key of the final tombstone that deletes the coordinator entry `key`. That tombstone is needed even if the record never
+    /// existed, as for a group with only offsets.
     fn last_record_key(_key: &str) -> Option<Vec<u8>> {
         None
     }
@@ -94,7 +95,7 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// Called after a partition has been loaded.
     fn loaded(&self, _partition: &Partition, _machine: &Self::Machine, _took: Duration) {}
 
-    /// Logs and counts an event. `lines` is the partition's log rate limit.
+    /// Logs a coordinator event and updates its metrics. `lines` limits the rate of log messages for the coordinator partition.
     fn happened(
         &self,
         machine: &Self::Machine,
@@ -114,14 +115,14 @@ pub trait CoordinatorService: Send + Sync + 'static {
 
 /// The group or transactional id that a record belongs to.
 pub struct Subject {
-    /// The group, or the transactional id.
+    /// The group id or transactional id that the coordinator request refers to.
     pub key: String,
-    /// The record's position in the deletion order of its group or transactional id, whose records form a unit; `None` for a
-    /// self-contained record.
+    /// The rank of this record in the order in which all records of its group or transactional id must be deleted; `None` if it does not
+    /// depend on other records.
     pub part: Option<u8>,
 }
 
-/// The resources available to an effect.
+/// The runtime, partition and metadata that a coordinator's asynchronous side effects can use.
 pub struct EffectContext {
     /// Clocks and threads.
     pub runtime: Runtime,
@@ -134,20 +135,21 @@ pub struct EffectContext {
 /// A type-erased operation.
 pub type BoxedOperation<M> = Box<dyn AnyOperation<M>>;
 
-/// Builds an effect's follow-up operation. Called again after each failed write, because no client would retry it.
+/// Builds the coordinator operation that records the result of an asynchronous side effect. It is called again if that operation's write
+/// fails, because no client would retry it.
 pub type Outcome<M> = Box<dyn Fn() -> BoxedOperation<M>>;
 
-/// Wraps an operation as an effect's outcome.
+/// Wraps the coordinator operation that must run after a side effect completes, so that it can be cloned for each retry.
 pub fn outcome<M: Machine>(operation: impl Operation<M> + Clone) -> Outcome<M> {
     Box::new(move || Box::new(operation.clone()))
 }
 
 /// The object-safe form of [`Operation`].
 pub trait AnyOperation<M: Machine>: Send {
-    /// [`Operation::key`].
+    /// The key that routes the operation, such as a group id; see [`Operation::key`].
     fn key(&self) -> Option<&str>;
 
-    /// [`Operation::decide`], with the number of its ticket.
+    /// Runs the operation on the state machine ([`Operation::decide`]). `ticket` identifies the request for its reply.
     fn decide(self: Box<Self>, machine: &M, context: &Context<'_, M>, ticket: u64) -> Decision<M>;
 }
 

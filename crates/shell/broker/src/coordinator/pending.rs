@@ -21,7 +21,7 @@ pub(super) struct Pending<T> {
     first: u64,
     /// For each key with uncommitted batches, the sequence number of the last one.
     last: BTreeMap<String, u64>,
-    /// The last batch that may affect any key.
+    /// The sequence number of the last batch that may affect all keys, such as a transaction marker.
     last_of_all: Option<u64>,
 }
 
@@ -32,7 +32,8 @@ impl<T> Default for Pending<T> {
 }
 
 impl<T> Pending<T> {
-    /// Registers an appended batch that affects `key`, or any key if `None`.
+    /// Registers an appended, uncommitted batch that affects the coordinator key `key`, such as a group id. With `None`, it may affect
+    /// every key.
     pub(super) fn appended(&mut self, committed: oneshot::Receiver<Committed>, key: Option<&str>) {
         let number = self.first + self.batches.len() as u64;
         match key {
@@ -42,7 +43,7 @@ impl<T> Pending<T> {
         self.batches.push_back(Batch { committed, key: key.map(str::to_owned), waiting: Vec::new() });
     }
 
-    /// Resolves with the outcome of the first batch, if there is one.
+    /// A receiver for the commit result of the oldest pending batch; `None` if no batch is pending.
     pub(super) fn first_committed(&mut self) -> Option<&mut oneshot::Receiver<Committed>> {
         self.batches.front_mut().map(|batch| &mut batch.committed)
     }
@@ -90,7 +91,7 @@ mod tests {
 
     impl World {
         fn append(&mut self, key: Option<&str>) {
-            // The commit result does not affect the ordering.
+            // Use a dummy commit channel, because the commit result does not affect the release order under test.
             self.pending.appended(oneshot::channel().1, key);
         }
 

@@ -7,12 +7,13 @@ pub(super) fn place(key: &str, count: i32) -> i32 {
     string_hash(key).checked_abs().unwrap_or(0) % count
 }
 
-/// The partition that earlier builds used: they cleared the sign bit of the hash, like `Utils.toPositive`.
+/// The coordinator partition to which earlier Headwater builds mapped `key`. They cleared the hash's sign bit, like `Utils.toPositive`.
 pub(super) fn former_place(key: &str, count: i32) -> i32 {
     (string_hash(key) & i32::MAX) % count
 }
 
-/// The correct partition for the keys that earlier builds misplaced in `partition`, and vice versa: the two hashes add up to 2³¹.
+/// Maps between the coordinator partition in which earlier builds wrongly placed a key and its correct partition, in either direction.
+/// This works because the old and the correct hash add up to 2³¹.
 pub(super) fn partner(partition: i32, count: i32) -> i32 {
     ((i32::MAX - partition) % count + 1) % count
 }
@@ -38,7 +39,7 @@ mod tests {
         assert_eq!(string_hash("group"), 98_629_247);
         assert_eq!(string_hash("orders"), -1_008_770_331);
         assert_eq!(string_hash("polygenelubricants"), i32::MIN);
-        // Two UTF-16 units for one character.
+        // The emoji must be hashed as two UTF-16 code units, as in Java.
         assert_eq!(string_hash("hello, \u{1f600}") & i32::MAX, 1_197_204_905);
         let places = ["group", "orders", "my-group", "polygenelubricants"].map(|key| place(key, 50));
         assert_eq!(places, [47, 31, 12, 0]);

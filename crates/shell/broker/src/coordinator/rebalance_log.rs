@@ -35,7 +35,7 @@ impl RebalanceLog {
         }
         let events = groups.entry(Arc::clone(&event.group)).or_default();
         let reason = &event.reason[..event.reason.floor_char_boundary(MAX_TEXT_BYTES)];
-        // A classic group's rebalance repeats the reason of the eviction that caused it.
+        // Skip a duplicate event: a classic group's rebalance has the same time and reason as the eviction that caused it.
         if events.back().is_some_and(|(time, last)| *time == now && last == reason) {
             return;
         }

@@ -21,7 +21,7 @@ use super::{CoordinatorService, TransactionEnd};
 use crate::metrics::Histogram;
 use crate::quorum::Subscriber;
 
-/// How long metrics wait for a coordinator.
+/// How long metrics collection waits for a coordinator to report its state.
 const LOOK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long requests take, over all coordinators of one kind.
@@ -96,7 +96,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
     pub fn partition_for(&self, key: &str) -> Option<i32> {
         let count = match self.table.topic(S::TOPIC) {
             Some(topic) => topic.partitions.len(),
-            // All partitions may be on other brokers.
+            // Fall back to the cluster metadata for the partition count, because all partitions may be on other brokers.
             None => self.image.get().topics.by_name(S::TOPIC)?.partition_count(),
         };
         let count = i32::try_from(count).ok()?;
@@ -117,7 +117,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         self.ask_verified(operation, None)
     }
 
-    /// As [`CoordinatorRuntime::ask`], for an operation whose records are part of a transaction.
+    /// Submits an operation like [`CoordinatorRuntime::ask`], with the transaction verification that its transactional records need.
     pub fn ask_verified<O: Operation<S::Machine>>(
         &self,
         operation: O,
@@ -175,7 +175,8 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
             self.send(partition, Message::Request(Request { operation, sender, sent, verification }));
         async move {
             queued?;
-            // The coordinator has ended; the next one may be on another node.
+            // A closed reply channel means that the coordinator has stopped. Return NOT_COORDINATOR, because its successor may be on
+            // another node.
             let reply = reply.await.unwrap_or(Err(ErrorCode::NotCoordinator))?;
             Ok(reply.into_answer())
         }
@@ -197,7 +198,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
             .partition_for(key)
             .and_then(|partition| lock(&self.shards).get(&partition).map(|shard| Arc::clone(&shard.status)));
         if let Some(status) = status {
-            // After the timeout, requests get COORDINATOR_LOAD_IN_PROGRESS.
+            // Ignore a timeout: requests get COORDINATOR_LOAD_IN_PROGRESS until the coordinator has loaded.
             let _ = self.runtime.timeout(patience, status.wait_until_settled()).await;
         }
     }
@@ -208,7 +209,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         for shard in lock(&self.shards).values() {
             let (sender, seen) = oneshot::channel();
             counts.queued += shard.status.queued.load(Ordering::Relaxed);
-            // The receiver may have timed out.
+            // Ignore a failure to send the result: the metrics request may have timed out.
             let look = Message::Inspect(Box::new(move |machine| drop(sender.send(look(machine)))));
             if shard.status.has_failed() {
                 counts.failed += 1;
@@ -222,7 +223,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         counts.active = asked.len();
         let mut all = Vec::new();
         for seen in asked {
-            // A coordinator that waits for its disk does not hold the metrics up.
+            // Stop collecting after a timeout, so that a coordinator that is blocked on its disk does not delay the metrics.
             let Ok(seen) = self.runtime.timeout(LOOK_TIMEOUT, seen).await else { break };
             all.extend(seen);
         }

@@ -34,9 +34,9 @@ pub(super) enum Message<M: Machine> {
     Request(Request<M>),
     /// A marker for a transaction with records in the partition. The reply is sent after the commit.
     EndTransaction(TransactionEnd, oneshot::Sender<Result<(), ErrorCode>>),
-    /// Inspects the current state, including uncommitted changes.
+    /// Runs a read-only callback on the coordinator's state, including uncommitted changes.
     Inspect(Box<dyn FnOnce(&M) + Send>),
-    /// A wake-up after [`Status::changed_topics`] was set.
+    /// Wakes the coordinator to process the topic changes in [`Status::changed_topics`].
     TopicsChanged,
 }
 
@@ -45,7 +45,7 @@ pub(super) enum Message<M: Machine> {
 pub(super) struct Status {
     loaded: AtomicBool,
     failed: AtomicBool,
-    /// Notified when `loaded` or `failed` becomes true.
+    /// Wakes the waiting tasks when the coordinator partition has finished loading or has failed.
     settled: Notify,
     /// Messages that wait in the queue.
     pub(super) queued: AtomicUsize,
@@ -132,7 +132,7 @@ impl<M: Machine> Shard<M> {
             None => *known = Some(changed.clone()),
         }
         drop(known);
-        // Wake an idle coordinator. One with a full queue checks for changes anyway.
+        // Wake the coordinator if it is idle. The send may fail on a full queue, but a busy coordinator checks for topic changes anyway.
         let _ = self.send(Message::TopicsChanged);
     }
 }

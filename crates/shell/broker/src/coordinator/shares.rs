@@ -96,7 +96,7 @@ impl CoordinatorService for ShareService {
         self.config.groups().share_coordinator.load_buffer
     }
 
-    /// Only relocation needs the keys, and no release has put share state into the wrong partition.
+    /// Returns no keys. They are needed only to relocate state from a wrong partition, and no release has misplaced share state.
     fn keys(_: &Shard) -> BTreeSet<Arc<str>> {
         BTreeSet::new()
     }
@@ -120,14 +120,14 @@ impl CoordinatorService for ShareService {
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let (Effect::DeleteRecordsBefore(offset), partition) = (effect, surroundings.partition);
         if let Err(error) = partition.delete_records(offset) {
-            // Pruning is retried after the next interval.
+            // Only log the failure, because pruning is retried after the next interval.
             tracing::warn!(partition = %partition.name, code = error.name(), "cannot prune share state");
         }
         Box::pin(async { outcome(Pruned) })
     }
 }
 
-/// The outcome of pruning, which changes nothing in the machine.
+/// The operation submitted after the share state topic has been pruned. It does not change the coordinator's state.
 #[derive(Clone)]
 struct Pruned;
 

@@ -24,7 +24,7 @@ use headwater_storage::partition::{Partition, PartitionSettings, sample};
 
 use super::{CoordinatorRuntime, CoordinatorService, Decision, EffectContext, Outcome, outcome};
 
-// ---- the machine ----
+// A minimal coordinator state machine for these tests, which keeps named counters.
 
 #[derive(Default)]
 struct Counters(BTreeMap<String, u8>);
@@ -79,9 +79,9 @@ impl Operation<Counters> for Add {
     }
 }
 
-// ---- the coordinator service ----
+// A coordinator service for these tests, which records the side effects that it runs.
 
-/// The notices, each with the partition's high watermark when it began.
+/// A test coordinator service that records each emitted notice with the partition's high watermark at that time.
 #[derive(Clone, Default)]
 struct Notices(Arc<Mutex<Vec<(String, Offset)>>>);
 
@@ -126,7 +126,7 @@ struct Fixture {
 }
 
 impl Fixture {
-    /// A node that leads the one partition of the topic. Its log outlives it.
+    /// Creates a test node that leads the coordinator topic's only partition. The log stays on disk for a later fixture to load.
     fn new(runtime: &Runtime, notices: &Notices, epoch: i32) -> Self {
         let root = Path::new("/data");
         runtime.create_root(root).expect("a folder");
@@ -249,7 +249,7 @@ fn an_effect_begins_after_the_commit_and_leads_to_an_operation() {
         assert_eq!(ground.add("a", 9).await, Ok(9));
         assert!(lock(&notices.0).is_empty());
         let sum = ground.coordinators.ask(Add("a", 1));
-        // Decided and written, but not synced: the effect has not begun.
+        // The side effect must not start before the operation's record is synced.
         while ground.partition.extent().1 < Offset(2) {
             assert!(lock(&notices.0).is_empty());
             runtime.sleep(Duration::from_micros(1)).await;
@@ -262,7 +262,8 @@ fn an_effect_begins_after_the_commit_and_leads_to_an_operation() {
     });
 }
 
-/// Without the retry, a transaction whose markers are written would never complete.
+/// The coordinator retries the operation that follows a side effect until its records are written. Otherwise a transaction whose markers
+/// are written would never complete.
 #[test]
 fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
     let sim = Sim::new(2);
@@ -271,7 +272,7 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
         let ground = Fixture::new(&runtime, &Notices::default(), 0);
         assert_eq!(ground.add("a", 9).await, Ok(9));
         assert_eq!(ground.add("a", 1).await, Ok(10));
-        // While the effect runs, an out-of-sync follower makes further appends fail.
+        // Add an out-of-sync follower, so that the coordinator's appends fail while the operation's side effect runs.
         let with_replicas = |replicas: &[NodeId], partition_epoch| {
             let registration = headwater_metadata::Partition {
                 replicas: replicas.into(),
@@ -290,8 +291,8 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
     });
 }
 
-/// If markers were sent before their decision is committed, a restart could decide the transaction differently. The simulation rarely
-/// loses power at that moment, so the bug is planted here.
+/// Injects a bug that starts side effects before the commit, to check that it is detected. Markers sent that early could contradict the
+/// transaction's outcome after a restart, and the simulation rarely loses power at that moment.
 #[test]
 fn a_planted_effect_before_the_commit_is_seen() {
     let planted = PlantedBug::MarkersBeforeDecision;

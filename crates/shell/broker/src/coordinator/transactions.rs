@@ -102,7 +102,7 @@ impl TransactionService {
             let outcome =
                 runtime.timeout_at(deadline, written).await.unwrap_or(Err(ErrorCode::RequestTimedOut));
             outcome.map_err(|error| match error {
-                // The transaction coordinator would treat these errors as non-retriable.
+                // Map group coordinator errors to NOT_LEADER_OR_FOLLOWER, because the transaction coordinator would not retry them.
                 ErrorCode::CoordinatorNotAvailable
                 | ErrorCode::CoordinatorLoadInProgress
                 | ErrorCode::NotCoordinator => ErrorCode::NotLeaderOrFollower,
@@ -123,7 +123,7 @@ impl CoordinatorService for TransactionService {
     const TOPIC: &'static str = TRANSACTIONS_TOPIC;
     const NAME: &'static str = "transaction coordinator";
     const CONTENT: &'static str = "transactions";
-    /// Unlimited, so that an unwritable partition delays only its own transactions.
+    /// Any number of transactions may write markers concurrently, so that an unwritable partition delays only its own transactions.
     const EFFECTS_AT_ONCE: usize = usize::MAX;
 
     fn config(&self) -> Arc<TransactionConfig> {
@@ -219,7 +219,7 @@ struct MarkerWriter {
 }
 
 impl MarkerWriter {
-    /// Returns when each partition has its marker, or is gone.
+    /// Writes a transaction's markers, and returns once every partition has its marker or no longer exists.
     async fn write(&self, markers: WriteMarkers, surroundings: &EffectContext) {
         let end = TransactionEnd {
             producer_id: markers.producer.id,
@@ -252,11 +252,11 @@ impl MarkerWriter {
                 let again = || writer.attempt(&runtime, &image.get(), &partition, end);
                 match first.take().unwrap_or_else(again).await {
                     Ok(()) => return,
-                    // A newer coordinator or producer epoch has superseded this marker.
+                    // Stop retrying: a newer coordinator or producer epoch has superseded this marker.
                     Err(ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced) => return,
-                    // The partition cannot contain transactional records.
+                    // Skip the marker, because this partition cannot contain transactional records.
                     Err(ErrorCode::UnsupportedForMessageFormat | ErrorCode::UnsupportedVersion) => return,
-                    // The partition was deleted, along with the transaction's records.
+                    // Skip the marker, because the partition was deleted along with the transaction's records.
                     Err(ErrorCode::UnknownTopicOrPartition)
                         if leader_of(&image.get(), &partition).is_none() =>
                     {

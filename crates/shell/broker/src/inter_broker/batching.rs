@@ -36,7 +36,7 @@ pub(super) type Verdicts<K> = BTreeMap<(<K as OperationKind>::Key, TopicPartitio
 pub(crate) trait OperationKind: 'static {
     /// Identifies an entry of the request; unique within one request.
     type Key: Ord + Clone + Send + 'static;
-    /// The parameters shared by all partitions of a key.
+    /// The request parameters that all partitions batched under one `Key` share.
     type Parameters: PartialEq + Clone + Send + 'static;
     type Request: Request;
 
@@ -88,7 +88,7 @@ impl<K: OperationKind> BatchSenders<K> {
         let (reply, outcome) = oneshot::channel();
         let mut queues = lock(&self.queues);
         let queue = queues.entry(to.id).or_insert_with(|| self.begin(to.id));
-        // A full queue drops the operation, which closes its reply channel.
+        // If the queue is full, the operation is dropped and its closed reply channel yields NETWORK_EXCEPTION.
         drop(queue.try_send(Waiting { errand, to, reply }));
         async move { outcome.await.unwrap_or(ErrorCode::NetworkException) }
     }
@@ -151,7 +151,7 @@ impl BatchSender {
                     Ok(verdicts) => verdicts.get(&(errand.key, errand.partition)).copied(),
                     Err(error) => Some(*error),
                 };
-                // The caller may have timed out.
+                // Ignore a failure to send the result: the caller may have timed out.
                 let _ = reply.send(verdict.unwrap_or(ErrorCode::UnknownServerError));
             }
         }
@@ -179,8 +179,8 @@ impl BatchSender {
     }
 }
 
-/// Splits operations into those for this request and those deferred because it has their key with other parameters. Drops operations
-/// whose caller has stopped waiting.
+/// Batches waiting operations into one request. An operation is deferred if the request already has its key with different parameters,
+/// and dropped if its caller has stopped waiting.
 #[allow(clippy::type_complexity)] // A tuple of three related collections.
 fn gather<K: OperationKind>(
     waiting: Vec<Waiting<K>>,
@@ -229,7 +229,7 @@ mod tests {
         let asked = [(1, 0, 0), (1, 0, 1), (2, 5, 0), (1, 1, 0), (3, 0, 0)];
         let (asked, mut outcomes): (Vec<_>, Vec<_>) =
             asked.into_iter().map(|(producer, epoch, index)| waiting(producer, epoch, index)).unzip();
-        // The caller of the last operation stops waiting.
+        // Drop the last operation's receiver, as a caller that has timed out does; `gather` must discard that operation.
         drop(outcomes.pop());
         let (asked, together, others) = gather(asked);
         assert_eq!((together.len(), others.len()), (3, 1));

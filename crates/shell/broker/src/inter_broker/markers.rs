@@ -13,7 +13,7 @@ use crate::transaction_end::TransactionEnd;
 pub(crate) struct Markers;
 
 impl OperationKind for Markers {
-    /// The response identifies markers only by producer id.
+    /// Markers are keyed by producer id, because the WriteTxnMarkers response identifies them by nothing else.
     type Key = ProducerId;
     type Parameters = TransactionEnd;
     type Request = WriteTxnMarkersRequest;

@@ -27,7 +27,7 @@ impl OperationKind for AddedPartitions {
     type Request = AddPartitionsToTxnRequest;
 
     const NAME: &'static str = "add-partitions-to-txn";
-    /// The first version that brokers send.
+    /// The first AddPartitionsToTxn version for inter-broker requests.
     const LOWEST: i16 = 4;
 
     fn request(asked: &BatchedOperations<Self>) -> AddPartitionsToTxnRequest {

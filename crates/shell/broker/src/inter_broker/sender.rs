@@ -64,7 +64,7 @@ impl InterBrokerSender {
             })
         };
         let call = Call { address: to.address, run: Box::new(run) };
-        // A full queue drops the call, which closes its channel.
+        // If the queue is full, the request is dropped and its closed reply channel yields NETWORK_EXCEPTION.
         drop(lock(&self.queues).entry(broker).or_insert_with(|| self.connect()).try_send(call));
         let response = self.runtime.timeout_at(deadline, response).await;
         response.ok().and_then(Result::ok).ok_or(ErrorCode::NetworkException)
@@ -97,7 +97,8 @@ async fn serve(runtime: Runtime, config: Rc<LinkConfig>, mut calls: mpsc::Receiv
         let permit = in_flight.acquire(1).await;
         current.take_if(|known| *known.address() != address);
         let destination = current.get_or_insert_with(|| Destination::new(address));
-        // During the reconnect back-off calls fail at once: their leader may have moved by the next attempt.
+        // During the reconnect back-off, fail a request immediately instead of queueing it, because its partition may have a different
+        // leader by the next attempt.
         if let Ok(link) = destination.link(&runtime, &config, backoff) {
             runtime.spawn_detached("inter-broker request", async move {
                 run(link).await;

@@ -18,7 +18,7 @@ pub struct GroupSettings {
     pub share: ShareGroupValues,
     /// The settings of share coordinators.
     pub share_coordinator: ShareCoordinatorValues,
-    /// `offsets.commit.timeout.ms`.
+    /// How long an offset commit may wait to be committed to the log (`offsets.commit.timeout.ms`).
     pub commit_timeout: Duration,
     /// `offsets.topic.compression.codec`, as the codec's number in a batch.
     pub codec: u8,
@@ -29,7 +29,7 @@ pub struct GroupSettings {
 }
 
 impl GroupSettings {
-    /// `share.coordinator.write.timeout.ms`.
+    /// How long a write of share state may wait to be committed (`share.coordinator.write.timeout.ms`).
     #[must_use]
     pub fn share_write_timeout(&self) -> Duration {
         Duration::from_millis(self.share_coordinator.write_timeout_ms.unsigned_abs().into())

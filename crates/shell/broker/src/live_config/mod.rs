@@ -1,8 +1,8 @@
 //! The node's effective configuration: its file, overlaid with the dynamic settings in the metadata log.
 //!
-//! Code that uses a dynamic setting reads [`LiveConfig::current`] each time, or waits on [`LiveConfig::subscribe`]. Only the metadata
-//! changes it ([`StorageFollower`](crate::storage_follower)), and a change takes effect on this node before its request gets a
-//! response.
+//! Code that uses a dynamic setting must call [`LiveConfig::current`] on each use, or watch [`LiveConfig::subscribe`]. Only metadata
+//! updates change the configuration ([`StorageFollower`](crate::storage_follower)), and this node applies a change before responding to
+//! the request that made it.
 
 mod groups;
 #[cfg(test)]

@@ -17,11 +17,11 @@ impl AuthenticationFailures {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).note(now_ms, failure, Default::default);
     }
 
-    /// A paragraph for each failure, the most recent first.
+    /// Formats the recorded authentication failures, one paragraph each, the most recent first.
     pub(crate) fn report(&self, now_ms: i64) -> String {
         let mut text = String::new();
         for (failure, seen) in self.0.lock().unwrap_or_else(PoisonError::into_inner).latest() {
-            // The reason may quote the client.
+            // Replace control characters in the failure reason, because it may quote text from the client.
             let reason: String =
                 failure.resource.chars().map(|it| if it.is_control() { '?' } else { it }).collect();
             let _ = write!(

@@ -11,15 +11,16 @@ pub type Busy = u32;
 const LITTLE: Busy = 250;
 /// The load above which a core is overloaded.
 const MUCH: Busy = 600;
-/// The minimum load difference for a migration.
+/// The minimum load difference between two cores at which connections are moved to the less busy one.
 const WORTH_IT: Busy = 300;
 
-/// Which active connections migrate, and the target core.
+/// Which of a core's active connections move to another core, and the target core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Migration {
     /// All active connections migrate to this core.
     All(usize),
-    /// Every other connection. The first stays, because a core's only connection gains nothing by moving.
+    /// Every second active connection migrates to this core. The first one stays, because a core's only connection gains nothing by
+    /// moving.
     EveryOther(usize),
 }
 
@@ -64,7 +65,7 @@ mod tests {
 
     #[test]
     fn spread_work_does_not_come_back_before_there_is_little() {
-        // Load that overloaded one core stays above `LITTLE`, however it is divided.
+        // Load that overloaded one core must stay above the threshold `LITTLE` after it is spread, or the connections would move back.
         const { assert!(MUCH > 2 * LITTLE) };
         assert_eq!(migration(1, &[MUCH / 2, MUCH / 2]), None);
     }

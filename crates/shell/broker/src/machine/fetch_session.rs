@@ -141,7 +141,7 @@ impl Session {
     }
 }
 
-/// How a response relates to a fetch session.
+/// Whether a Fetch response is sessionless, opens a fetch session, or is incremental.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Context {
     /// A full response without a session.
@@ -320,7 +320,7 @@ impl FetchSessions {
     pub fn finish(&mut self, context: Context, answers: &[(PartitionKey, ResponseSummary)]) -> Vec<bool> {
         let all = vec![true; answers.len()];
         let (Context::Full(id) | Context::Incremental(id)) = context else { return all };
-        // Another request of the same client may have closed the session meanwhile.
+        // If another request of the same client has closed the fetch session meanwhile, include all partitions.
         let Some(session) = self.sessions.get_mut(&id) else { return all };
         let incremental = matches!(context, Context::Incremental(_));
         let mut carried = Vec::with_capacity(answers.len());

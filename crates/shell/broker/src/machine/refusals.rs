@@ -105,7 +105,7 @@ mod tests {
         assert!((6..1_000).all(|now_ms| note(now_ms).is_none()));
         assert_eq!(note(5 + REPEAT_MS), Some(995));
         assert_eq!(note(6 + REPEAT_MS), None);
-        // A clock that was set back.
+        // A denial is logged again if the clock was set back.
         assert_eq!(note(0), Some(2));
         let counts: Vec<u64> = refusals.latest().iter().map(|(_, refusal)| refusal.count).collect();
         assert_eq!(counts, [998]);
@@ -116,7 +116,7 @@ mod tests {
         let mut refusals = Refusals::default();
         for resource in 0..MAX_REFUSALS + 10 {
             refusals.note(resource as i64, denied_access(resource), Default::default);
-            // This one is refused again and again.
+            // Repeat the denial for resource 0, so that it stays recent and is not evicted.
             refusals.note(resource as i64, denied_access(0), Default::default);
         }
         let latest = refusals.latest();

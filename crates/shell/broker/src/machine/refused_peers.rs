@@ -6,9 +6,9 @@ use std::net::IpAddr;
 
 /// The most address and cause pairs kept. The least recently logged one is evicted.
 const MAX_REMEMBERED: usize = 1_000;
-/// Causes are compared by this many characters, because peers control part of the text.
+/// Rejection reasons are truncated to this many characters before they are compared, because peers control part of the text.
 const MAX_CAUSE_LETTERS: usize = 200;
-/// Time between two lines about one address and cause.
+/// The minimum time between two log lines for the same address and rejection cause.
 const REPEAT_MS: u64 = 10 * 60_000;
 
 #[derive(Debug)]
@@ -22,8 +22,8 @@ struct LastWarning {
 pub struct RefusedPeers(BTreeMap<(IpAddr, String), LastWarning>);
 
 impl RefusedPeers {
-    /// Records a rejection. If a log line is due, `admit` applies the rate limit; its argument is whether this is the address's first
-    /// line. A suppressed line stays due. Returns the number of rejections that the line covers and the result of `admit`.
+    /// Counts a rejected peer. If a warning is due, calls the rate limiter `admit` with whether it is the first warning for this address;
+    /// a suppressed warning stays due. Returns the number of rejections to report and the result of `admit`.
     pub fn note<T>(
         &mut self,
         now_ms: u64,

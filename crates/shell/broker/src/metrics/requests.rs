@@ -1,6 +1,7 @@
 //! Request metrics, per API and core.
 //!
-//! A request passes these moments; Kafka's names for the times between them (`kafka.network:type=RequestMetrics`):
+//! The diagram shows the stages of a request, with Kafka's metric names for the intervals between them
+//! (`kafka.network:type=RequestMetrics`):
 //!
 //! ```text
 //! read ──RequestQueueTime──→ started ──LocalTime──→ handled ──RemoteTime──→ ready ──ResponseQueueTime──→ queued for
@@ -34,7 +35,7 @@ pub struct RequestTimings {
     pub started: Tick,
     /// The handler returned.
     pub handled: Tick,
-    /// The response was ready.
+    /// The time at which the response became ready to send.
     pub ready: Tick,
     /// The response was queued for the socket.
     pub queued: Tick,
@@ -68,7 +69,7 @@ impl ErrorTally {
         self.others.is_empty()
     }
 
-    /// Whether `error` was counted.
+    /// Whether the tally contains at least one occurrence of this error code.
     #[must_use]
     pub fn has(&self, error: ErrorCode) -> bool {
         self.others.iter().any(|(code, _)| *code == error.code())
@@ -109,15 +110,15 @@ pub struct ApiMetrics {
 pub enum Phase {
     /// From the complete request frame to the sent response.
     Total,
-    /// Waiting for the requests that came in the same read.
+    /// The time that a request waits for earlier requests from the same socket read.
     RequestQueue,
     /// The time spent in the request handler.
     Local,
-    /// Waiting for a sync, for data, for the controller.
+    /// The time that a request waits after its handler returns: for an fsync, for new records or for the controller.
     Remote,
     /// Waiting for the responses to earlier requests.
     ResponseQueue,
-    /// Waiting for the socket.
+    /// The time to write the response to the socket.
     ResponseSend,
 }
 
@@ -181,7 +182,7 @@ impl Requests {
         self.apis[slot(key)].get_or_init(Box::default)
     }
 
-    /// A request's handler was called.
+    /// Records the version and size of a request that was passed to its handler.
     pub fn started(&self, key: ApiKey, version: i16, bytes: u32) {
         let api = self.at(key);
         api.started[usize::try_from(version).unwrap_or(0).min(MAX_VERSIONS - 1)].add(1);

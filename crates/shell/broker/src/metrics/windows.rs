@@ -11,7 +11,7 @@ use headwater_runtime::Tick;
 
 use super::Distribution;
 
-/// The interval at which the snapshots rotate.
+/// The interval at which the metrics snapshots rotate, which advances the sliding window.
 const STEP: Duration = Duration::from_secs(60);
 
 /// Identifies a histogram by kind and index.
@@ -51,7 +51,7 @@ impl Windows {
 }
 
 impl ScrapeWindows<'_> {
-    /// The recent part of the cumulative distribution `all`.
+    /// The samples added to the cumulative distribution `all` since the start of the scrape window.
     pub fn lately(&mut self, key: Key, all: &Distribution) -> Distribution {
         let lately = match self.states.older.get(&key) {
             Some(older) => all.since(older),

@@ -10,9 +10,9 @@
 //! | `/health/in-sync` | 200 while it also is in every ISR and, if it should be, a voter    |
 //! | `/health`       | as `/health/ready`                                                   |
 //!
-//! With `headwater.metrics.token` the first three return 401 without that token. Other paths return 404, other methods 405. Each
-//! connection serves one request. Limits: [`MAX_CLIENTS`] connections, a request head of [`MAX_HEAD`] bytes, [`HEAD_TIME`] to send it
-//! (including the TLS handshake), and [`ANSWER_TIME`] to receive the response.
+//! If `headwater.metrics.token` is set, `/metrics`, `/denied` and `/rebalances` return 401 without that token. Unknown paths return 404,
+//! and methods other than GET and HEAD 405. Each connection serves one request. Limits: [`MAX_CLIENTS`] connections, a request head of
+//! [`MAX_HEAD`] bytes, [`HEAD_TIME`] to send it (including the TLS handshake), and [`ANSWER_TIME`] to receive the response.
 //!
 //! No HTTP library is used: for a few paths without parameters, a parser of only the request head is the smaller risk.
 
@@ -71,7 +71,7 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// The endpoint of a node that starts.
+    /// Creates the metrics endpoint's state for a node that is starting.
     #[must_use]
     pub(crate) fn new(token: Option<String>, tls: Option<Tls>) -> Arc<Self> {
         let tls = tls.map(|tls| Arc::new(ArcSwap::from_pointee(tls)));
@@ -124,10 +124,10 @@ impl Endpoint {
         let head = runtime.timeout(HEAD_TIME, request::read(stream)).await;
         let head = head.unwrap_or(Ok(Err(Refusal::TIMEOUT)))?;
         runtime.timeout(ANSWER_TIME, self.respond(stream, head)).await.map_err(late)??;
-        // TLS signals the end of the response itself.
+        // Half-close only a plaintext socket; TLS signals the end of the response itself.
         if let Transport::Plain(stream) = stream {
             stream.shutdown()?;
-            // Closing with unread input resets the connection, and the peer could lose the response.
+            // Drain the input before closing: unread input causes a TCP reset, and the peer could lose the response.
             let _ = runtime.timeout(CLOSE_TIME, request::drain(stream)).await;
         }
         Ok(())
@@ -207,7 +207,7 @@ async fn plain(stream: &Transport, status: &str, body: &str, wants_body: bool) -
 
 async fn metrics(stream: &Transport, head: &Head, observed: &Observed) -> io::Result<()> {
     let format = Format::of_accept(&head.accept);
-    // The length is not known in advance; an HTTP/1.0 client reads until the connection closes.
+    // Use chunked encoding, because the length is not known in advance. An HTTP/1.0 client instead reads until the connection closes.
     let coding = if head.chunks { "Transfer-Encoding: chunked\r\n" } else { "" };
     let start = format!(
         "HTTP/1.1 200 OK\r\nContent-Type: {}\r\n{coding}Cache-Control: no-store\r\nConnection: close\r\n\r\n",

@@ -1,8 +1,8 @@
-//! `/health/in-sync`: whether this node provides all the redundancy that the cluster expects of it.
+//! `/health/in-sync`: whether this node has caught up in the metadata quorum and is in the ISR of its partitions.
 //!
-//! A node serves clients before it has caught up. A rolling restart that stops the next node at that moment takes partitions below
-//! `min.insync.replicas`, so an orchestrator waits for this check instead. It reads only the node's own copy of the metadata, and scans all
-//! partitions, as a request for the metrics does.
+//! An orchestrator should wait for `/health/in-sync` during a rolling restart: a node serves clients before its replicas catch up, and
+//! stopping the next node then would take partitions below `min.insync.replicas`. The check scans all partitions in the node's local
+//! metadata, as a metrics scrape does.
 
 use headwater_base::NodeId;
 use headwater_metadata::Partition;
@@ -10,7 +10,7 @@ use headwater_metadata::Partition;
 use crate::broker::Broker;
 use crate::quorum::QuorumStatus;
 
-/// Why the node is not in sync. The path needs no token, so the reason names no topic.
+/// Why the node is not in sync; `None` if it is. The message names no topic, because this HTTP endpoint is served without authentication.
 pub(super) fn missing(broker: &Broker) -> Option<String> {
     let config = broker.config.file();
     let must_vote = config.roles.controller && config.quorum.auto_join;
@@ -24,7 +24,7 @@ pub(super) fn missing(broker: &Broker) -> Option<String> {
 
 fn missing_in_quorum(status: QuorumStatus, must_vote: bool) -> Option<&'static str> {
     if status.leader_id.is_none() {
-        // Without a leader the node's metadata may be stale.
+        // Report the node as not in sync while the metadata quorum has no leader, because its metadata may be stale.
         Some("no active controller")
     } else if must_vote && !status.is_voter {
         Some("not a voter yet")

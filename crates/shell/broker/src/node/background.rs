@@ -17,7 +17,7 @@ use crate::controller_calls::assign_replicas_to_dirs::assign_replicas_to_dirs;
 use crate::controller_calls::heartbeat;
 use crate::{audit_writer, replication};
 
-/// Directories that get no new partition.
+/// The setting that lists the log directories that must not receive new partitions.
 const CORDONED: &str = "cordoned.log.dirs";
 /// The retry delay after a failed AssignReplicasToDirs request.
 const ASSIGN_AGAIN: Duration = Duration::from_secs(1);
@@ -61,7 +61,7 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
 /// Starts replication once a second broker has registered, so that a single node does not poll for replicas.
 async fn replicate(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
-    // The error means that the node stops.
+    // Wait for a second broker to register. The wait fails only when the node is stopping.
     if images.wait_for(|image| image.cluster.brokers().nth(1).is_some()).await.is_ok() {
         let checkpoints = housekeeping::checkpoint_high_watermarks(Arc::clone(&broker.storage));
         let handovers = replication::handover::run(Arc::clone(&broker));
@@ -110,7 +110,7 @@ async fn report_placements(broker: Arc<Broker>) {
     }
 }
 
-/// Asks the controller to assign the directories that partitions are moved to.
+/// Sends AssignReplicasToDirs to the controller for each replica that moves to another log directory.
 async fn assign_moved(broker: Arc<Broker>) {
     loop {
         for assignment in broker.storage.moves.assignments().await {

@@ -1,4 +1,4 @@
-//! A node from start to stop.
+//! The lifecycle of a node: startup, the running node, and shutdown.
 //!
 //! ```text
 //! start: directories → listeners bound → the controller's listeners accept
@@ -55,7 +55,8 @@ pub struct Node {
     quorum: RunningQuorum,
     bound: Vec<Bound>,
     tasks: Vec<TaskHandle<()>>,
-    /// The controller listeners stop last: the other voters need this node until it has handed over.
+    /// The accept tasks of the controller listeners. They stop last, because the other voters need this node until it has handed over the
+    /// quorum leadership.
     controller_acceptors: Vec<TaskHandle<()>>,
     quotas: Arc<ConnectionQuotas>,
     metrics: metrics::MetricsServer,

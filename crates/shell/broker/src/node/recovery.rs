@@ -1,4 +1,4 @@
-//! What `headwater cluster recover` does on a stopped node: when a recovery is refused, and what it may lose.
+//! Metadata quorum recovery on a stopped node (`headwater cluster recover`): its safety checks, and the report of data that may be lost.
 
 use std::collections::BTreeMap;
 
@@ -47,9 +47,9 @@ pub struct RecoveryPlan {
     pub last_record_ms: i64,
     /// The other voters.
     pub former_voters: Vec<FormerVoter>,
-    /// The partitions of which this node has no complete replica, by the brokers that have one.
+    /// The partitions without a complete replica on this node, grouped by the list of brokers that do have one.
     pub partitions_elsewhere: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
-    /// The name of the directory that gets a copy of the log.
+    /// The name of the directory that receives a backup of the metadata log.
     pub copy: String,
     /// Why the recovery must not be carried out.
     pub refusal: Option<String>,
@@ -154,7 +154,8 @@ impl StoppedNode {
         }
     }
 
-    /// What this node loses by joining the recovered quorum whose active controller is at `address`.
+    /// Compares this node's metadata with that of the recovered quorum, whose active controller is at `address`, to report what rejoining
+    /// would discard.
     ///
     /// # Errors
     /// When this node's metadata or the controller's cannot be read.
@@ -176,7 +177,7 @@ impl StoppedNode {
         ))
     }
 
-    /// Lets the node start without its metadata log, and returns the name under which the log is kept.
+    /// Moves the stopped node's metadata log aside, so that the node can start without it. Returns the log's new name.
     ///
     /// # Errors
     /// Disk errors.
@@ -185,7 +186,8 @@ impl StoppedNode {
     }
 }
 
-/// Why the other voters forbid a recovery. This node is in `own_epoch`, and has `own_votes` of the quorum's `voters`.
+/// The reason to refuse a quorum recovery, given the other voters' responses. This node is in `own_epoch`, and has `own_votes` of the
+/// quorum's `voters`.
 fn refusal(
     own_epoch: LeaderEpoch,
     own_votes: usize,
@@ -199,7 +201,8 @@ fn refusal(
                     "The quorum was recovered already, and node {id} is part of it. Use `--rejoin {address}` on this node."
                 ));
             }
-            // The voters may have changed in records that this node lacks.
+            // Refuse the recovery if any voter is the leader, even without a known majority: the voter set may have changed in records
+            // that this node lacks.
             Reply::Present { leader, .. } if leader == id => {
                 return Some(format!(
                     "Node {id} leads the quorum, so it needs no recovery. Start this node."

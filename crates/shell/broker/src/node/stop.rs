@@ -37,13 +37,14 @@ impl Node {
         for task in &self.controller_acceptors {
             task.abort();
         }
-        // Registering with this epoch asserts that no records were lost, even if a failed directory has been removed from the
-        // configuration by then. So store it only if no directory failed.
+        // Store the broker epoch in the clean shutdown file only if no log directory failed. Registering with that epoch asserts that no
+        // records were lost, even if the failed directory has been removed from the configuration by then.
         let epoch = if self.data.offline().is_empty() { self.broker.broker_epoch() } else { -1 };
         storage.mark_stopped(logs, epoch).map_err(NodeError::Log)
     }
 
-    /// Lets followers catch up, while they can still connect and this node still follows others.
+    /// At shutdown, lets the followers catch up with this node, while it still accepts connections and still replicates from other
+    /// leaders.
     async fn drain(&self) {
         planted!(self.broker.runtime.planted(), StopsUndrained, return);
         self.broker.storage.drain().await;

@@ -19,7 +19,7 @@ use headwater_runtime::{Runtime, Stream};
 
 use crate::api::tests::node::{ROOT, config, config_with, format};
 
-/// Each job on a disk takes this long, and a start takes many.
+/// The simulated duration of each disk operation. Startup needs many, which leaves time to send requests during it.
 const JOB: Duration = Duration::from_millis(100);
 
 async fn connect(runtime: &Runtime, port: u16) -> Stream {
@@ -87,7 +87,7 @@ fn the_controller_answers_before_there_is_a_leader_and_the_broker_once_it_is_unf
         let refused = ask(&controller, 7, &create_topic()).await;
         assert_eq!(refused.topics[0].error_code, ErrorCode::NotController.code());
 
-        // The connection waits in the backlog until the broker accepts.
+        // A connection to the broker listener waits in the TCP backlog until the broker has started.
         let broker = connect(&client, 9092).await;
         let all = MetadataRequest { topics: None, ..MetadataRequest::default() };
         let metadata = ask(&broker, 12, &all).await;

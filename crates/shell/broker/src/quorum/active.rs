@@ -1,6 +1,7 @@
 //! The active controller. It exists only while this node leads the metadata quorum.
 //!
-//! It decides on a state that includes all records in the log, committed or not. A response waits until all of them are committed.
+//! The active controller handles requests against a state that includes uncommitted metadata records, so each response waits until all
+//! those records are committed.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -94,7 +95,7 @@ impl ActiveController {
         self.answers.into_iter().for_each(|(_, operation)| operation.refuse(SubmitError::NotController));
     }
 
-    /// Decides on an operation and holds its response until the commit.
+    /// Runs a controller operation, and holds its response until the resulting metadata records are committed.
     pub(super) async fn submit(
         &mut self,
         replica: &mut Replica,
@@ -166,7 +167,7 @@ impl ActiveController {
                 |controller: &Controller, context: &Context| controller.decide(context, &FenceStaleBroker);
             let before = self.unfenced();
             match self.decide(replica, fence).await {
-                // Continue, because more sessions may have expired.
+                // Log the fenced broker and keep looping, because more broker sessions may have expired.
                 Ok(true) => {
                     for broker in before.difference(&self.unfenced()) {
                         tracing::info!(%broker, "fenced a broker whose session has expired");

@@ -30,15 +30,15 @@ pub struct QuorumConfig {
     /// Whether unsynced writes may be missing, because the host has rebooted or might have. If false, damage in the middle of the log
     /// is never treated as a torn tail.
     pub power_lost: bool,
-    /// `metadata.log.segment.bytes`.
+    /// The maximum size of a metadata log segment (`metadata.log.segment.bytes`).
     pub segment_bytes: u32,
-    /// `metadata.log.segment.ms`.
+    /// The age at which a metadata log segment is rolled (`metadata.log.segment.ms`).
     pub segment_ms: i64,
-    /// `metadata.log.max.record.bytes.between.snapshots`.
+    /// The metadata log bytes after which a new snapshot is written (`metadata.log.max.record.bytes.between.snapshots`).
     pub snapshot_bytes: u64,
     /// `metadata.log.max.snapshot.interval.ms`; zero means that time alone makes no snapshot.
     pub snapshot_interval: Duration,
-    /// `metadata.max.retention.bytes` and `metadata.max.retention.ms`.
+    /// The retention limits of the metadata log (`metadata.max.retention.bytes` and `metadata.max.retention.ms`).
     pub retention: Limits,
 }
 
@@ -66,7 +66,7 @@ impl QuorumConfig {
 
     pub(super) fn log(&self) -> LogConfig {
         LogConfig {
-            // A batch must fit into a segment.
+            // Raise the segment size if necessary, so that the largest batch fits into one segment.
             segment_bytes: self.segment_bytes.max(MAX_BATCH_BYTES as u32),
             segment_ms: self.segment_ms,
             retention_ms: -1,

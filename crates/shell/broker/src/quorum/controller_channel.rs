@@ -26,7 +26,7 @@ const QUEUE: usize = 1024;
 const PATIENCE: Duration = Duration::from_secs(60);
 /// How long a heartbeat is retried. It is short, because the next heartbeat supersedes it.
 const HEARTBEAT_PATIENCE: Duration = Duration::from_millis(4_500);
-/// Pause before the next try.
+/// The back-off before a request to the controller is retried.
 const AGAIN: Duration = Duration::from_millis(50);
 /// The timeout of one attempt: the default of `controller.socket.timeout.ms`.
 const ANSWER_MOST: Duration = Duration::from_secs(30);
@@ -42,7 +42,8 @@ pub(super) enum Location {
     There {
         id: NodeId,
         address: HostPort,
-        /// A new epoch triggers a resend: a re-elected leader may have lost power, and the request with it.
+        /// The quorum leader's epoch. A change resends the pending request, because a re-elected leader may have lost it in a power
+        /// failure.
         epoch: LeaderEpoch,
     },
 }
@@ -117,7 +118,7 @@ impl ControllerChannel {
 
     /// Waits until an active controller is known, or until the quorum's task has ended.
     pub async fn found(&self) {
-        // An error means that the quorum task has ended, and that task reports the cause.
+        // Ignore an error: it means that the quorum task has ended, and that task reports the cause.
         let _ = self.controller.clone().wait_for(|location| *location != Location::Unknown).await;
     }
 
@@ -161,7 +162,7 @@ where
                 Ok(_) | Err(_) => return false,
             };
             if let Some(reply) = self.reply.take() {
-                // The caller may have stopped waiting.
+                // Ignore a failure to send the result: the caller may have stopped waiting.
                 let _ = reply.send(outcome);
             }
             true
@@ -174,7 +175,7 @@ where
 
     fn give_up(self: Box<Self>) {
         if let Some(reply) = self.reply {
-            // The caller may have stopped waiting.
+            // Ignore a failure to send the timeout error: the caller may have stopped waiting.
             let _ = reply.send(Err(SubmitError::TimedOut));
         }
     }
@@ -208,9 +209,9 @@ async fn run(
             }
             let (id, address) = match controller.get_and_update() {
                 Location::There { id, address, .. } => (id, address),
-                // Dropping the call gives the caller `NotController`.
+                // The active controller is now on this node. Drop the request, which gives its caller `NotController`.
                 Location::Here => break,
-                // Wait for an election or the deadline.
+                // No active controller is known, so wait for an election or the request's deadline.
                 Location::Unknown => {
                     match select2(controller.changed(), runtime.sleep_until(call.deadline())).await {
                         Either::First(Err(_)) => return,
@@ -233,7 +234,7 @@ async fn run(
                         break;
                     }
                     Either::First(false) => {}
-                    // The quorum's task has ended.
+                    // Stop sending requests, because the metadata quorum task has ended.
                     Either::Second(Err(_)) => return,
                     Either::Second(Ok(())) => {
                         destination = None;

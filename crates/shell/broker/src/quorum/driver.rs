@@ -31,7 +31,7 @@ struct Driver {
     loader: MetadataLoader,
     active: Option<ActiveController>,
     outlets: QuorumOutputs,
-    /// Notified when the task has ended after a shutdown.
+    /// The channels of callers that wait for shutdown. They are dropped when the quorum task has ended.
     stopping: Vec<oneshot::Sender<()>>,
     next_foreign_warning: Tick,
 }
@@ -59,7 +59,7 @@ pub fn start(
             report_failure(&directory, error, driver.outlets.first_image.is_none());
         }
         let stopping = std::mem::take(&mut driver.stopping);
-        // The publisher ends when there is no driver that could publish any more.
+        // Drop the driver first: that closes the publication queue, which ends the publisher task.
         drop(driver);
         let _ = publisher.await;
         drop(stopping);
@@ -71,13 +71,13 @@ pub fn start(
 /// Logs why the task ends, and takes the directory offline if it is the cause. `served` is whether the node had started.
 fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
     if matches!(error, QuorumError::SecondCluster(_) | QuorumError::FormerVoter | QuorumError::Recovered) {
-        // The directory is intact, and the node reports the error when it stops.
+        // Keep the log directory online, because it is intact. The node reports these errors when it stops.
     } else if served {
         tracing::error!(%error, "metadata quorum stopped");
         // Take the directory offline immediately, so that it is no longer reported as online.
         directory.fail(&error.to_string());
     } else if matches!(error, QuorumError::Io { .. } | QuorumError::Storage(_)) {
-        // The startup code reports the error. Only storage errors take the directory offline.
+        // During startup, take the directory offline only for storage errors, and leave the logging to the startup code.
         directory.fail(&error.to_string());
     }
 }
@@ -117,7 +117,7 @@ impl Driver {
             match self.next(&mut messages).await {
                 Either3::First(outcome) => self.replica.take(outcome).await?,
                 Either3::Second(Some(message)) => self.on_message(message).await?,
-                // All handles have been dropped.
+                // Close the metadata log and stop, because every `QuorumHandle` has been dropped.
                 Either3::Second(None) => return self.replica.close().await,
                 Either3::Third(()) => self.on_time().await?,
             }
@@ -158,7 +158,7 @@ impl Driver {
             }
             Message::Shutdown { done } => {
                 self.stopping.push(done);
-                // If this node is the only voter, the sync commits all submitted operations.
+                // Sync the metadata log before shutting down; on a sole voter this commits all submitted operations.
                 self.replica.sync_all().await?;
                 self.replica.step(Event::Shutdown).await?;
             }
@@ -166,11 +166,12 @@ impl Driver {
         Ok(())
     }
 
-    /// Stops an empty cluster of one node that has the address of another cluster's voter. Any other node only warns.
+    /// Handles a Raft request from another cluster that takes this node for one of its voters. A sole voter without topics stops with an
+    /// error; any other node logs a warning.
     async fn check_caller(&mut self, request: &Request) -> Result<(), QuorumError> {
         let raft = &self.config.raft;
         let Some(call) = ForeignCall::of(request, &raft.cluster_id, raft.local.key) else { return Ok(()) };
-        // The image is not meaningful until the log has been loaded.
+        // Skip the check until the first metadata image is published; before that, a cluster with topics could look empty.
         if self.outlets.first_image.is_some() {
             return Ok(());
         }
@@ -190,8 +191,8 @@ impl Driver {
         Ok(())
     }
 
-    /// Stops a node that has met a recovered quorum and cannot follow it. A serving broker would delete the partitions that the
-    /// recovered metadata lacks, whereas a start only renames them.
+    /// Stops this node if it finds that the metadata quorum was forcibly recovered and it cannot safely follow. A running broker would
+    /// delete the partitions missing from the recovered metadata, whereas startup only renames their directories.
     async fn check_recovery(&mut self) -> Result<(), QuorumError> {
         let (raft, is_serving) = (&self.replica.raft, self.outlets.first_image.is_none());
         let error = if raft.is_superseded() {
@@ -220,7 +221,8 @@ impl Driver {
         }
         self.outlets.tell(&self.replica.raft, self.active.is_some());
         if let Some(resigned) = resigned {
-            // Resign only after the status is updated, so that rejected callers retry at another node.
+            // Fail the former active controller's pending operations only after publishing the quorum status, so that their callers retry
+            // at another node.
             resigned.resign(&mut self.replica);
         }
         self.publish(Publication { images, answers, done: None }).await
@@ -252,7 +254,7 @@ impl Driver {
             publication.done = self.outlets.first_image.take();
         }
         if !publication.is_empty() {
-            // The publisher ends only after the driver.
+            // This send cannot fail, because the publisher task outlives the driver.
             let _ = self.outlets.publications.send(publication).await;
         }
         self.replica.maintain_snapshots(&mut self.loader).await;
@@ -261,7 +263,7 @@ impl Driver {
 
     fn has_caught_up(&self) -> bool {
         let (raft, applied) = (&self.replica.raft, self.loader.applied());
-        // A new cluster has no features before its first controller has written them.
+        // A node has not caught up until `metadata.version` is set, which in a new cluster the first active controller does.
         let has_begun = self.loader.image().features.metadata_version().is_some();
         match &self.active {
             Some(active) => applied >= active.activated_at(),

@@ -57,7 +57,8 @@ pub enum QuorumError {
     /// The log no longer accepts records.
     #[error("the metadata log failed: {0}")]
     Storage(String),
-    /// This node is a cluster of its own without topics, at the address of another cluster's voter.
+    /// This node has created a new, empty cluster, but another cluster contacts it as one of its voters. The node stops so that clients
+    /// do not write to two clusters.
     #[error(
         "node {caller} of cluster {cluster_id:?} calls this node as its voter {voter}, but this node has created a new \
          cluster. It has no topics, and stops so that clients do not write to two clusters.\n\
@@ -148,7 +149,7 @@ impl SubmitError {
 /// Why a controller decision was not applied.
 #[derive(Debug)]
 pub(super) enum DecisionError {
-    /// The caller gets this error, and the controller continues.
+    /// The operation is rejected with this error, which is not fatal to the controller.
     Refused(SubmitError),
     /// The quorum's task must end.
     Fatal(QuorumError),

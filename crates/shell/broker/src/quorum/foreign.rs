@@ -1,20 +1,20 @@
 //! Recognizes a controller of another cluster that takes this node for one of its voters.
 //!
-//! That happens when a voter loses its disk and is formatted as a new cluster at its old address. Clients that have the address
-//! among their bootstrap servers would then write to two clusters.
+//! Another cluster can mistake this node for its voter if the node lost its disk and was formatted as a new cluster at its old address.
+//! Clients with that address among their bootstrap servers would then write to two clusters.
 
 use headwater_base::{NodeId, Uuid};
 use headwater_raft::ReplicaKey;
 use headwater_raft::messages::Request;
 
-/// An election request from another cluster to a voter with this node's id and another directory.
+/// A Raft election request from another cluster, addressed to a voter with this node's id but a different directory id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForeignCall {
     /// The id of the other cluster.
     pub cluster_id: String,
-    /// The caller's node id in that cluster.
+    /// The node id of the request's sender, which belongs to another cluster.
     pub caller: NodeId,
-    /// The id of the voter that it calls.
+    /// The voter id to which the node from another cluster addressed its request.
     pub voter: NodeId,
 }
 

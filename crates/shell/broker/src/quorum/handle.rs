@@ -36,7 +36,7 @@ pub(super) enum Message {
         listener: Arc<str>,
         reply: oneshot::Sender<raft::Response>,
     },
-    /// `done` is dropped when the task has ended.
+    /// Asks the quorum task to stop. The task drops `done` when it has ended, which wakes the caller.
     Shutdown {
         done: oneshot::Sender<()>,
     },
@@ -128,7 +128,7 @@ impl QuorumHandle {
 
     /// The replication state of the metadata log; `None` unless this node leads.
     pub async fn describe(&self) -> Option<QuorumDescription> {
-        // The task handles no messages while it loads the log.
+        // Return `None` at once if no leader is known, because the quorum task handles no messages while it loads the log.
         self.status().leader_id?;
         let (reply, description) = oneshot::channel();
         self.queue.send(Message::Describe { reply }).await.ok()?;
@@ -151,7 +151,7 @@ impl QuorumHandle {
     /// Waits until all that is in this node's metadata log now is committed and published. That may be never.
     pub async fn published(&self) {
         let end_offset = self.log_end_offset();
-        // The error means that the task has ended.
+        // Ignore an error, which only means that the quorum task has ended.
         let _ = self.images().wait_for(|image| image.provenance.offset + 1 >= end_offset).await;
     }
 
@@ -192,7 +192,8 @@ impl std::fmt::Debug for QuorumHandle {
 #[derive(Debug)]
 pub struct RunningQuorum {
     pub handle: QuorumHandle,
-    /// Ends with `Ok` after [`QuorumHandle::shutdown`], with an error when storage failed: then the node must stop.
+    /// The quorum's task. It returns `Ok` after [`QuorumHandle::shutdown`], or an error after a storage failure, in which case the node
+    /// must stop.
     pub task: TaskHandle<Result<(), QuorumError>>,
     pub(super) first_image: oneshot::Receiver<()>,
 }

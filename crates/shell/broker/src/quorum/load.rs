@@ -153,7 +153,8 @@ fn bootstrap(disk: &dyn Disk, config: &QuorumConfig, image: &Image) -> Result<Bo
     if !config.raft.is_controller || image.features.metadata_version().is_some() {
         return Ok(config.default_bootstrap.clone());
     }
-    // Kafka 4.4 writes these records to the first snapshot instead (KIP-1170). Earlier releases write only the voters there.
+    // Look for the bootstrap records in `bootstrap.checkpoint`, then in the first snapshot, where Kafka 4.4 writes them (KIP-1170).
+    // Earlier releases write only the voters to that snapshot.
     let first_snapshot = format!("{}/{}", headwater_raft::METADATA_DIR, SnapshotId::BOOTSTRAP.file_name());
     for path in [BOOTSTRAP_FILE_NAME, first_snapshot.as_str()] {
         let failed = |why: &str| QuorumError::Activation(format!("{path}: {why}"));

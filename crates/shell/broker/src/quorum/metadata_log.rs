@@ -17,7 +17,7 @@ use super::error::QuorumError;
 /// How much is read at once when the log is loaded, in bytes; a larger batch is read whole.
 const READ_BYTES: u64 = 4 << 20;
 
-/// `__cluster_metadata-0`.
+/// The log of the partition `__cluster_metadata-0`, with its snapshots.
 pub(super) struct MetadataLog {
     log: Log,
     /// The usable snapshots from the log's start on, ascending.
@@ -83,7 +83,7 @@ impl MetadataLog {
             topic_id: Some(Uuid::METADATA_TOPIC),
             clean_shutdown: false,
             power_lost,
-            // The log is never compacted, and replaying across a gap would produce wrong metadata.
+            // Reject offset gaps: the metadata log is never compacted, and replaying across a gap would produce wrong metadata.
             gapless: true,
             recovery_point: Offset::ZERO,
             log_start_offset: Offset::ZERO,
@@ -112,12 +112,12 @@ impl MetadataLog {
         self.log.size_bytes()
     }
 
-    /// The sync plan that makes all current records durable.
+    /// The fsync operations needed to make all current records of the metadata log durable.
     pub(super) fn sync_plan(&mut self) -> Result<SyncPlan, LogError> {
         self.log.dirty(SyncKind::Data)
     }
 
-    /// Records that a sync plan has completed.
+    /// Marks the records covered by a completed fsync as durable.
     pub(super) fn mark_durable(&mut self, plan: &SyncPlan) {
         self.log.mark_durable(plan);
         self.log.on_high_watermark(self.log.durable_offset());
@@ -148,7 +148,7 @@ impl MetadataLog {
             for batch in batches(&bytes) {
                 let batch = match batch {
                     Ok(batch) => batch,
-                    // The slice ends inside a batch.
+                    // Stop at a batch that this read cut off; the next read begins with that batch.
                     Err(BatchError::Truncated { .. }) => break,
                     Err(error) => return Err(QuorumError::Record { offset: next, why: error.to_string() }),
                 };
@@ -156,7 +156,7 @@ impl MetadataLog {
                     .verify_crc()
                     .map_err(|error| QuorumError::Record { offset: next, why: error.to_string() })?;
                 next = batch.next_offset();
-                // The first batch may begin before the snapshot's end.
+                // Visit any batch that extends past `from`, even if it begins earlier, as the first batch after a snapshot may.
                 if next > from {
                     visit(&batch)?;
                 }
@@ -190,7 +190,8 @@ impl MetadataLog {
     ) -> Result<(Removal, Vec<SnapshotId>), LogError> {
         self.log.increase_log_start_offset(offset)?;
         let bases: Vec<Offset> = self.log.segment_bases().collect();
-        // A segment ends where the next one begins; the last one is in use.
+        // Count the segments entirely below the new log start offset. Each ends at the next one's base offset; the active segment is
+        // kept.
         let count = bases.iter().skip(1).take_while(|next| **next <= offset).count();
         let outdated =
             self.snapshots.extract_if(.., |info| info.id.end_offset < offset).map(|info| info.id).collect();
@@ -203,7 +204,7 @@ impl MetadataLog {
     }
 }
 
-/// The bytes of a slice.
+/// Reads a file range of the metadata log into memory.
 pub(super) fn read(slice: &LogSlice) -> Result<Vec<u8>, QuorumError> {
     let mut bytes = vec![0; slice.len as usize];
     let read = slice.file.read_at(&mut bytes, slice.position);

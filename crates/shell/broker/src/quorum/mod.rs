@@ -6,9 +6,9 @@
 //!        → image → subscribers, in order → the image is visible → response
 //! ```
 //!
-//! One task, [`driver`], owns three parts: the node's [`replica`] of the log, the [`metadata_loader`] that applies what is committed,
-//! and the [`active`] controller, which exists only while this node leads. Voters and observers run the same task; the raft machine
-//! knows the difference.
+//! One task, [`driver`], owns three parts: the node's [`replica`] of the metadata log, the [`metadata_loader`] that applies committed
+//! records, and the [`active`] controller, which exists only while this node leads. Voters and observers run the same task; only the Raft
+//! state machine treats them differently.
 //!
 //! Where the active controller is on another node, requests reach it through the [`controller_channel`].
 //!
@@ -20,7 +20,8 @@
 //! - No record is written while nothing happens.
 //! - A failed sync, or a write of `quorum-state` that failed, ends the driver: the node must stop.
 //!
-//! Outside this module: connections, partitions (see [`Subscriber`]), and the meaning of operations (see the controller).
+//! The quorum module does not handle client connections, manage partitions (see [`Subscriber`]) or implement metadata operations (see the
+//! controller).
 
 mod active;
 mod config;

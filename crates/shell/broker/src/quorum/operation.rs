@@ -7,7 +7,7 @@ use super::error::SubmitError;
 
 /// A type-erased controller operation.
 pub(super) trait PendingOperation: Send {
-    /// Decides on the operation and stores the result until the commit.
+    /// Runs the operation on the controller and returns the records to append. The response is kept until they are committed.
     fn decide(&mut self, controller: &Controller, context: &Context) -> Decision<()>;
 
     /// Fails the operation.
@@ -20,7 +20,7 @@ pub(super) trait PendingOperation: Send {
 /// The result of an operation.
 pub(super) type OperationResult<O> = Result<<O as Operation>::Answer, SubmitError>;
 
-/// An operation on its way through the driver.
+/// A controller operation that was submitted to the quorum driver, with its result and the channel for the reply.
 struct SubmittedOperation<O: Operation> {
     operation: O,
     answer: OperationResult<O>,
@@ -41,13 +41,13 @@ impl<O: Operation> PendingOperation for SubmittedOperation<O> {
     }
 
     fn refuse(self: Box<Self>, error: SubmitError) {
-        // The caller may have stopped waiting.
+        // Ignore a failure to send the error: the caller may have stopped waiting.
         let _ = self.reply.send(Err(error));
     }
 
     fn answer(self: Box<Self>) {
         let Self { answer, reply, .. } = *self;
-        // The caller may have stopped waiting.
+        // Ignore a failure to send the result: the caller may have stopped waiting.
         let _ = reply.send(answer);
     }
 }

@@ -21,7 +21,7 @@ pub trait Subscriber {
     fn publish<'a>(&'a mut self, loaded: &'a Loaded) -> LocalBoxFuture<'a, ()>;
 }
 
-/// The images and responses of one commit.
+/// The metadata images to publish and the controller responses to send once metadata records are committed.
 #[derive(Default)]
 pub(super) struct Publication {
     pub images: Vec<Loaded>,

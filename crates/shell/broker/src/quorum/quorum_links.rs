@@ -68,7 +68,7 @@ impl QuorumLinks {
                 pool.failed(&to, &LinkError::new(LinkErrorKind::Timeout, "no response in time"));
                 Err(NoResponse::Lost)
             });
-            // The quorum's task may have ended.
+            // Ignore a failure to deliver the response: the quorum task may have ended.
             let _ = pool.responses.send(Event::Response { id, response }).await;
         });
     }
@@ -81,7 +81,8 @@ impl QuorumLinks {
 
 impl Pool {
     async fn ask(&self, to: &HostPort, request: &Request, deadline: Tick) -> Result<Response, NoResponse> {
-        // If a pooled connection fails, a new one shows whether the process is down. All quorum requests are safe to repeat.
+        // Try a pooled connection first. If it fails, retry on a new one, which shows whether the peer is down; all quorum requests are
+        // safe to repeat.
         if let Some(link) = take(&self.idle, to)
             && let Ok(response) = exchange(&link, request, deadline).await
         {
@@ -120,7 +121,8 @@ impl Pool {
     }
 
     fn failed(&self, to: &HostPort, error: &LinkError) {
-        // Drop the other pooled connections to this address; each would take time to fail.
+        // After a connection to a controller fails, drop the other idle connections to its address too, instead of waiting for each to
+        // fail.
         self.idle.borrow_mut().retain(|(address, _)| address != to);
         if take(&self.silent, to) != Some(error.kind) {
             tracing::warn!(address = %to, %error, "a controller does not respond");

@@ -5,7 +5,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_raft::MAX_BATCH_BYTES;
 use headwater_records::{BatchBuilder, BatchOptions, BatchView, Scratch};
 
-/// Records of one batch at most (`QuorumController.MAX_RECORDS_PER_BATCH`).
+/// The maximum number of metadata records in one batch (`QuorumController.MAX_RECORDS_PER_BATCH`).
 pub(crate) const MAX_RECORDS_PER_BATCH: usize = 10_000;
 /// The size in bytes at which non-atomic records start a new batch.
 const BATCH_BYTES: usize = 1 << 20;
@@ -23,8 +23,8 @@ pub(crate) struct EncodedBatch {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct EncodeFailure(pub String);
 
-/// Encodes records in the versions that belong to the finalized metadata.version, which a record among them may
-/// change. `atomic` ones become one batch; others are cut where a batch has grown large.
+/// Encodes metadata records in the versions that `metadata.version` requires, following any change of that feature within `records`. With
+/// `atomic` they form one batch; otherwise they are split into batches by size.
 pub(crate) fn encode(
     records: Vec<MetadataRecord>,
     mut version: MetadataVersion,
@@ -61,7 +61,7 @@ pub(crate) fn encode(
     }
 }
 
-/// The value of one record.
+/// Encodes a metadata record as a Kafka record value, in the record version that the metadata version selects.
 pub(crate) fn encode_one(
     record: &MetadataRecord,
     version: MetadataVersion,

@@ -260,7 +260,7 @@ impl Replica {
             .submit(Box::new(move || {
                 let path = METADATA_DIR.to_owned();
                 let result = plan.run(&*disk).map_err(|source| LogError::Io { path, source });
-                // The driver may have ended meanwhile.
+                // Ignore a failure to send the sync result: the quorum driver may have ended.
                 let _ = sender.send(Synced { plan: Box::new(plan), result });
             }))
             .await;
@@ -271,14 +271,14 @@ impl Replica {
         self.syncing = None;
         if let Err(error) = synced.result {
             if error.is_passing() {
-                // No sync has failed: a file could not be opened for it.
+                // Retry after a pause. This is safe because only opening a file failed, not the fsync itself.
                 tracing::warn!(%error, "a sync of the metadata log is delayed");
                 self.runtime.sleep(SYNC_AGAIN).await;
                 return self.start_sync().await;
             }
             let why = error.to_string();
-            // What is on disk is unknown and stays so: another sync would report success (fsyncgate). The next start must not
-            // trust the page cache either.
+            // Take the directory offline instead of retrying: after a failed fsync the disk contents are unknown, and another fsync would
+            // report success (fsyncgate). The next start must not trust the page cache either.
             self.directory.fail(&format!("a sync of the metadata log failed: {why}"));
             return Err(QuorumError::Storage(why));
         }
@@ -326,8 +326,8 @@ impl Replica {
     }
 }
 
-/// Awaits a receiver, or never resolves if there is none. A job is dropped without running only when the node has stopped, which ends
-/// this task too.
+/// Awaits the result of a background job; never completes if `receiver` is `None` or its sender was dropped. A sender is dropped only
+/// when the node stops, which also ends the waiting task.
 pub(super) async fn received<T>(receiver: &mut Option<oneshot::Receiver<T>>) -> T {
     match receiver {
         Some(receiver) => match receiver.await {

@@ -67,7 +67,8 @@ impl Replies {
             let read = move || slice?.map_or_else(|| Ok(Vec::new()), |slice| metadata_log::read(&slice));
             let partition = &mut response.responses[0].partitions[0];
             match directory.io.run(read).await {
-                // After a leader change the log may have been truncated, so the range may hold different records.
+                // Discard the read if the leader epoch has changed: the log may have been truncated, so the file range may hold different
+                // records.
                 _ if epoch.get().0 != partition.current_leader.leader_epoch => {
                     partition.error_code = ErrorCode::NotLeaderOrFollower.code();
                 }
@@ -99,7 +100,7 @@ impl Replies {
                     if error.kind() != io::ErrorKind::NotFound {
                         tracing::error!(snapshot = %id, %error, "cannot read a metadata snapshot for another node");
                     }
-                    // If the snapshot was removed there is a newer one, which the next Fetch response names.
+                    // Return SNAPSHOT_NOT_FOUND. If the snapshot was deleted, the next Fetch response names a newer one.
                     partition.error_code = ErrorCode::SnapshotNotFound.code();
                 }
             }

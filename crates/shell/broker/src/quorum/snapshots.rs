@@ -129,7 +129,7 @@ impl Snapshots {
         self.last_at = runtime.now();
         self.writing = Some(receiver);
         let write = move || {
-            // The driver may have ended meanwhile.
+            // Ignore a failure to send the snapshot result: the quorum driver may have ended.
             let _ = sender.send(storage::write_snapshot(&*disk, id, &image, &quorum, now_ms));
         };
         directory.background.submit(Box::new(write)).await;

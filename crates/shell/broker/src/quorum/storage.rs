@@ -96,7 +96,7 @@ pub(crate) fn read_checkpoint(disk: &dyn Disk, path: &str) -> Result<Option<Stor
     decode_snapshot(&bytes).map(Some)
 }
 
-/// As [`read_checkpoint`], for the bytes of the file.
+/// Decodes the header and metadata records from the bytes of a snapshot file; see [`read_checkpoint`].
 pub(crate) fn decode_snapshot(bytes: &[u8]) -> Result<StoredSnapshot, String> {
     let mut reader = SnapshotReader::new(bytes).map_err(|error| error.to_string())?;
     let mut records = Vec::new();
@@ -110,7 +110,7 @@ pub(crate) fn decode_snapshot(bytes: &[u8]) -> Result<StoredSnapshot, String> {
 
 /// The size and timestamp of a snapshot file. A snapshot with an unreadable header is treated as infinitely old.
 pub(crate) fn snapshot_info(disk: &dyn Disk, id: SnapshotId) -> Result<SnapshotInfo, QuorumError> {
-    /// The first batch fits in this, in bytes: a quorum has a handful of voters.
+    /// How many bytes are read to get a snapshot's header batch, which is small because a quorum has few voters.
     const HEAD_BYTES: usize = 64 << 10;
     let path = path(&id.file_name());
     let failed = || QuorumError::io(format!("reading {path}"));

@@ -1,8 +1,8 @@
 //! Asks the controller to remove this node's impaired replicas from their ISRs: those on a full disk, and damaged leaders.
 //!
-//! The request is an AlterPartition in which the sender has [`LEAVING_EPOCH`]. Apache Kafka's controller refuses it. It is kept
-//! apart from a leader's own proposals (`isr.rs`), because followers send it too. The leader counts all replicas until the metadata
-//! change, and the partition epoch orders the two kinds of request.
+//! A replica asks to leave the ISR with an AlterPartition request that lists it with [`LEAVING_EPOCH`]; Apache Kafka's controller rejects
+//! this. Followers send it too, so it is separate from the leader's ISR changes (`isr.rs`), and the partition epoch orders the two. The
+//! leader keeps the replica in its ISR until the metadata changes.
 //!
 //! A damaged leader without another replica cannot hand over, and skips its missing batches instead.
 
@@ -21,7 +21,7 @@ use headwater_storage::partition::{HandoverOutcome, Impairment, Partition};
 
 use crate::broker::Broker;
 
-/// Time between two rounds while a directory has impaired replicas.
+/// The interval between attempts to leave the ISRs while a log directory is full or has damaged replicas.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// How long a leader waits for its followers to copy the records that it acknowledged alone.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -33,7 +33,7 @@ struct ImpairedReplica {
     log_end_offset: Offset,
 }
 
-/// Hands over the partitions of impaired replicas, for as long as the node runs.
+/// Moves replicas with a full disk or a damaged log out of their ISRs, for as long as the node runs.
 pub(crate) async fn run(broker: Arc<Broker>) {
     let directories = broker.storage.data.all();
     let mut watches: Vec<_> = directories.map(|directory| Box::pin(watch(&broker, directory))).collect();
@@ -53,7 +53,8 @@ async fn watch(broker: &Broker, directory: &Arc<LogDirectory>) {
     }
 }
 
-/// Returns whether a replica of the directory is impaired.
+/// Makes one attempt to remove a log directory's impaired replicas (full disk or damaged log) from their ISRs. Returns whether it has
+/// any.
 async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
     let (mut is_impaired, mut leaving) = (false, Vec::new());
     for partition in partitions_in(&broker.storage, directory) {
@@ -101,7 +102,8 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
     true
 }
 
-/// The request for one partition, if this node is in its ISR and a broker that can lead remains.
+/// Builds the AlterPartition entry that removes this broker from a partition's ISR. `None` unless it is in the ISR together with another
+/// active broker.
 fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::PartitionData> {
     let image = broker.image();
     let known = image.topics.partition(partition.id.topic_id, partition.id.partition)?;

@@ -31,7 +31,7 @@ const OFFSET_FOR_LEADER_EPOCH_VERSION: i16 = 4;
 /// Which end of a log is asked for (`ListOffsetsRequest`).
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LogBound {
-    /// The log end offset, which a follower gets instead of the high watermark.
+    /// Requests the leader's latest offset. For a follower, ListOffsets returns the log end offset instead of the high watermark.
     Latest = -1,
     /// The log start offset.
     Earliest = -2,
@@ -41,7 +41,7 @@ pub(super) enum LogBound {
 
 /// A Fetch response. Its records stay in the received frame and are appended from there.
 pub(super) struct Fetched {
-    /// Its `Records::InPlace` positions are relative to the start of the response body.
+    /// The decoded Fetch response, whose `Records::InPlace` positions are relative to the start of the response body.
     pub response: FetchResponse,
     pub answer: Arc<Answer>,
 }
@@ -65,7 +65,7 @@ impl LeaderEndpoint {
     ) -> Self {
         let link = LinkConfig {
             client_id: format!("broker-{node_id}-fetcher-{number}"),
-            // Followers choose request versions by `metadata.version`.
+            // Skip ApiVersions, because followers choose request versions by `metadata.version`.
             asks_versions: false,
             max_in_flight: 1,
             request_timeout_ms: SETUP.0,

@@ -76,7 +76,8 @@ impl Drop for Running {
     }
 }
 
-/// Keeps fetchers for all leaders that this node follows, as long as it is polled.
+/// Starts, updates and stops replica fetchers as the metadata changes, for all leaders that this node follows. Runs until the future is
+/// dropped.
 pub(crate) async fn run(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     let mut fetchers: BTreeMap<FetcherId, Running> = BTreeMap::new();

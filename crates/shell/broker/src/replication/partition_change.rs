@@ -11,8 +11,8 @@ use headwater_storage::partition::{FollowError, LeaderOffsets, Partition, Purpos
 
 /// A change to a follower's log.
 pub(super) enum Change {
-    /// Records fetched at offset `from`; `records` is their byte range in the response body. Without a `purpose` they are appended at
-    /// the log end.
+    /// Records fetched from the leader at offset `from`; `records` is their byte range in the response. They are appended to the log,
+    /// unless `purpose` marks a fetch from below the log end, such as for a repair.
     Records {
         from: Offset,
         purpose: Option<Purpose>,
@@ -20,7 +20,7 @@ pub(super) enum Change {
         records: Range<usize>,
         leader: LeaderOffsets,
     },
-    /// The leader's log starts here.
+    /// The leader's log start offset, which the follower adopts.
     LogStart(Offset),
     /// The log diverges from the leader's and must be truncated.
     Truncate(LogEnd),
@@ -50,8 +50,8 @@ impl PartitionChange {
                         partition.follow_leader_log_start(epoch, leader.log_start_offset)
                     }
                     _ if !partition.reconcile(epoch, from, records, leader, now_ms)? => Ok(()),
-                    // Apply only the high watermark of a probe response, because the fetch session may not repeat it. The next fetch
-                    // gets the new records.
+                    // This fetch only checked that the leader has the follower's last record. Apply its high watermark, which the fetch
+                    // session may not repeat, and leave new records to the next fetch.
                     Some(Purpose::Probe) => {
                         partition.append_as_follower(epoch, from + 1, &[], leader, now_ms)
                     }

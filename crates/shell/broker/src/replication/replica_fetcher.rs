@@ -45,7 +45,8 @@ pub(super) struct ReplicaFetcher {
     machine: Fetcher,
     wait: FetchWait,
     values: ReplicaFetchValues,
-    /// The partitions of this round that are fetched below their log end.
+    /// The partitions that the current request fetches below their log end offset, each with the reason, such as repairing a damaged
+    /// range.
     purposes: BTreeMap<TopicIdPartition, Purpose>,
     restarts: RemoteRestarts,
     lines: LineLimit,
@@ -85,7 +86,8 @@ impl ReplicaFetcher {
         loop {
             let before = std::mem::replace(&mut self.assigned, self.changes.get_and_update());
             if self.assigned.adds_to(&before) {
-                // Start a new session: a session reports each high watermark once, and a partition in a new epoch has lost it.
+                // Start a new fetch session: a session reports each high watermark only once, and a partition needs it again in a new
+                // leader epoch.
                 self.machine.given_up();
             }
             self.endpoint.move_to(&self.assigned.leader);
@@ -140,7 +142,8 @@ impl ReplicaFetcher {
         idle_wait_ms(self.values.max_wait_ms, self.broker.image().cluster.brokers().count(), timeout_ms)
     }
 
-    /// Fetches, or abandons the fetch if partitions are added meanwhile, because their producers wait for this replica.
+    /// Sends one Fetch request to the leader. Abandons a long poll and returns `None` if partitions are assigned meanwhile, because
+    /// producers to those partitions are waiting for this replica.
     async fn fetch(&mut self, ask: SessionRequest, wait_ms: i32) -> Option<Result<Fetched, String>> {
         let (epoch, version) = (self.broker.broker_epoch(), self.version());
         let max_wait_ms = self.machine.max_wait_ms(wait_ms, self.now_ms());
@@ -189,7 +192,7 @@ impl ReplicaFetcher {
                         self.purposes.insert(id, purpose);
                     }
                     Following::Syncing(synced) => syncing.push(synced),
-                    // The partition no longer follows in this epoch; the next assignment reflects that.
+                    // Skip a partition that is no longer a follower in this leader epoch; the fetcher's next assignment reflects that.
                     Following::Ended => {}
                 }
             }
@@ -197,7 +200,7 @@ impl ReplicaFetcher {
                 return positions;
             }
             for synced in syncing {
-                // If the sync failed, the partition is no longer a follower.
+                // Ignore a failed sync: the partition then stops being a follower, and the next iteration skips it.
                 let _ = synced.await;
             }
         }
@@ -262,7 +265,8 @@ impl ReplicaFetcher {
         let is_unreadable = self.report_unreadable(&partition, position.offset, error);
         if purpose == Some(Purpose::Repair) && (is_unreadable || error == ErrorCode::None) {
             partition.count_repair_attempt();
-            // After a failed repair, the end of the log is still replicated without a pause.
+            // If the leader cannot read the range to repair, skip the error back-off, so that new records are still replicated without a
+            // pause.
             if is_unreadable {
                 return None;
             }
@@ -270,7 +274,8 @@ impl ReplicaFetcher {
         let change = match self.machine.step(id, error, diverging, self.now_ms()) {
             Step::Append => self.fetched_records(&partition, position.offset, &data, answer),
             Step::Truncate(diverging) => {
-                // This response's high watermark does not apply to a diverged log, and only a new session repeats it.
+                // Start a new fetch session to get the high watermark again, because the one in this response does not apply to a
+                // diverged log.
                 self.machine.given_up();
                 Change::Truncate(diverging)
             }
@@ -369,7 +374,7 @@ impl ReplicaFetcher {
         })
     }
 
-    /// Changes the logs, those of each directory on a thread of its own.
+    /// Applies the fetcher's pending changes to the follower logs, in parallel across log directories.
     async fn carry_out(&mut self, changes: Vec<((TopicIdPartition, Offset), PartitionChange)>) {
         let now_ms = self.broker.runtime.wall_clock_ms();
         let mut shares: Vec<(Arc<LogDirectory>, Vec<_>)> = Vec::new();
@@ -396,7 +401,7 @@ impl ReplicaFetcher {
             for ((id, offset), name, outcome) in share.await.unwrap_or_default() {
                 let Err(error) = outcome else { continue };
                 match error {
-                    // The next round reads the partition's state again.
+                    // Ignore a change for an outdated partition state; the next fetch reads the state again.
                     FollowError::Outdated => continue,
                     FollowError::NoSpace => {
                         self.machine.pause(&id, self.now_ms());

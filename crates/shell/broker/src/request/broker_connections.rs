@@ -30,7 +30,8 @@ impl Default for BrokerConnections {
 }
 
 impl BrokerConnections {
-    /// Records an accepted heartbeat on the connection that owns `heard`.
+    /// Records that a connection carried an accepted heartbeat of this broker incarnation. `heard` is the connection's own set of such
+    /// brokers.
     pub fn count(&self, heard: &HeartbeatingBrokers, incarnation: Incarnation) {
         let mut heard = lock(&heard.0);
         if heard.get(&incarnation.0).is_none_or(|known| known.incarnation != incarnation) {
@@ -39,7 +40,7 @@ impl BrokerConnections {
         }
     }
 
-    /// The highest epoch in which a broker has a connection.
+    /// The highest broker epoch among the open connections from `broker`.
     #[must_use]
     pub fn epoch_of(&self, broker: NodeId) -> Option<i64> {
         self.0.get().into_keys().filter(|(id, _)| *id == broker).map(|(_, epoch)| epoch).max()

@@ -16,7 +16,7 @@ struct Registered {
 }
 
 impl CloseHook {
-    /// The connection's id. The first call makes the id and the hook.
+    /// Returns the connection's id. On the first call, `make` creates the id and the close callback.
     pub fn register(&self, make: impl FnOnce() -> (u64, OnClose)) -> u64 {
         let register = || {
             let (id, on_close) = make();

@@ -43,7 +43,7 @@ impl HeartbeatAges {
         age.duration
     }
 
-    /// Gives every broker its full timeout again.
+    /// Restarts the failover timeout of every broker.
     pub(crate) fn reset(&self) {
         lock(&self.0).retain(|_, age| age.pending_heartbeats > 0);
     }

@@ -1,4 +1,5 @@
-//! Bounds the age of a transactional request.
+//! Tracks the earliest time at which a connection's transactional request can have been sent, to detect requests that were delayed in the
+//! network.
 //!
 //! TCP can deliver a request long after its sender has abandoned the connection and continued on another. In transaction protocol v1 an
 //! EndTxn or a marker does not identify its transaction, so a late one would end the next (KAFKA-17754). A possibly late request gets a
@@ -7,8 +8,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-/// The wall-clock time at which a connection was opened or last got a transactional response. Senders have one such request in flight
-/// at a time, so the next one was sent later. Clones share the value.
+/// The wall-clock time at which a connection was opened or last got a response to a transaction request. It is a lower bound for when the
+/// next such request was sent, because clients have only one in flight. Clones share the value.
 #[derive(Clone, Debug, Default)]
 pub struct LastResponseTime(Arc<AtomicI64>);
 
@@ -18,7 +19,7 @@ impl LastResponseTime {
         self.0.store(wall_ms, Ordering::Relaxed);
     }
 
-    /// The time after which this request was sent.
+    /// The earliest time at which the connection's current transactional request can have been sent.
     #[must_use]
     pub fn get(&self) -> i64 {
         self.0.load(Ordering::Relaxed)

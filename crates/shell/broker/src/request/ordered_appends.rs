@@ -18,7 +18,8 @@ impl OrderedAppends {
     ) -> (Option<oneshot::Receiver<()>>, oneshot::Sender<()>) {
         let mut waiting = lock(&self.0);
         let before = waiting.remove(&partition);
-        // Prune only occasionally; pruning every time would be quadratic in the partitions of a request.
+        // Remove completed appends only when the map's size is a power of two; doing so every time would be quadratic in a request's
+        // partitions.
         if before.is_none() && waiting.len().is_power_of_two() {
             waiting.retain(|_, made| made.try_recv().is_none());
         }

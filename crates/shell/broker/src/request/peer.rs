@@ -33,13 +33,14 @@ pub struct Peer {
     pub authorizer: Authorizer,
     /// The client's cached quotas.
     pub limits: LimitsCache,
-    /// Appends that wait for a transaction coordinator.
+    /// Keeps this connection's appends in order while some wait for a transaction coordinator or for schema validation.
     pub ordered_appends: OrderedAppends,
-    /// Bounds the age of the client's next transactional request.
+    /// The earliest time at which the client can have sent its next request. It is used to detect transactional requests that were
+    /// delayed in the network.
     pub last_heard: LastResponseTime,
     /// The brokers that have sent heartbeats on this connection.
     pub heard_brokers: HeartbeatingBrokers,
-    /// Ends its share sessions when the connection closes.
+    /// Ends this connection's share sessions when it closes.
     pub share_sessions: CloseHook,
 }
 

@@ -21,14 +21,14 @@ const MAX_READS: usize = 16;
 /// Acquired records are copied into new batches if their count is at most the offset span of the stored batches divided by this.
 const SPARSE_DIVISOR: i64 = 4;
 
-/// The remaining limits of a fetch.
+/// A share fetch's request for one partition, with the record and byte limits that remain.
 pub(crate) struct Demand<'a> {
     pub(crate) request: AcquireRequest,
     pub(crate) max_bytes: u64,
     /// The response is empty so far, so its first batch may exceed `max_bytes`.
     pub(crate) min_one_batch: bool,
     pub(crate) mode: ReadMode,
-    /// Notified when there may be something to acquire.
+    /// The waiting fetch, which is notified when records may have become available to acquire.
     pub(crate) parked: &'a Arc<ParkedFetch>,
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct Delivery {
     pub(crate) acquired: Vec<AcquiredRecords>,
     /// The complete batches that contain the acquired records.
     pub(crate) slice: LogSlice,
-    /// The acquired records alone, to be sent instead of `slice`.
+    /// Record batches rebuilt with only the acquired records. If set, they are sent instead of the log range `slice`.
     pub(crate) extract: Option<Vec<u8>>,
 }
 
@@ -52,12 +52,12 @@ impl Delivery {
 struct NextRead {
     position: FetchPosition,
     bound: FetchBound,
-    /// The group uses an extension that acquires single records out of a batch.
+    /// Whether the share group's settings, such as ordering by key, can cause only a few records of a batch to be acquired.
     may_be_sparse: bool,
 }
 
 impl LeaderSharePartition {
-    /// The offsets of the log, while this broker leads it in the same epoch.
+    /// The current offset bounds of the partition's log. Fails if this broker no longer leads it in the share partition's leader epoch.
     pub(super) fn offsets(&self) -> Result<Offsets, ErrorCode> {
         self.log.offsets(self.leader_epoch).map_err(deposed)
     }
@@ -113,7 +113,8 @@ impl LeaderSharePartition {
         Ok(if has_failed || read.goes_on { u64::MAX } else { read.available })
     }
 
-    /// Acquires what is available. The fetch stays parked here and on the log until [`LeaderSharePartition::unpark`].
+    /// Acquires the available records for a share fetch. The fetch stays in the wait queues of the share partition and the log until
+    /// [`LeaderSharePartition::unpark`].
     ///
     /// # Errors
     /// [`NotCached`] if the disk would have to be waited for, before anything is acquired.
@@ -132,7 +133,7 @@ impl LeaderSharePartition {
             let slice = match (read.error, &read.slice) {
                 (ErrorCode::None, Some(slice)) => slice,
                 (ErrorCode::None, None) => return Ok(Ok(None)),
-                // Retention has just removed the offset, or the start offset was set beyond the end of the log.
+                // Recompute the read position: retention has just removed the offset, or the start offset was set beyond the log end.
                 (ErrorCode::OffsetOutOfRange, _) => continue,
                 (error, _) => return Ok(Err(deposed(error))),
             };
@@ -193,7 +194,8 @@ impl LeaderSharePartition {
     fn read_failed(&self, error: WalkError) -> Result<ErrorCode, NotCached> {
         match error {
             WalkError::NotCached => Err(NotCached),
-            // The log was truncated after the read: this broker is no longer the leader.
+            // If this broker has lost the leadership, report that instead of the read error, because the log may have been truncated
+            // since the read.
             _ if self.offsets().is_err() => Ok(ErrorCode::NotLeaderOrFollower),
             WalkError::Corrupt(why) => {
                 tracing::error!(partition = %self.log.name, why, "cannot read a batch for a share group");

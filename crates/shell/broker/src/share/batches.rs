@@ -1,7 +1,7 @@
 //! Walks the batches in a range of a segment file.
 //!
-//! Without the extensions only batch headers are read, and the records leave by `sendfile`. Order by key and delivery at a time need
-//! the key and the headers of each record, once.
+//! Normally only batch headers are read, and the records are sent with `sendfile`. Ordering by key and scheduled delivery also read each
+//! record's key and headers, once.
 
 use std::cell::RefCell;
 use std::io;
@@ -44,7 +44,7 @@ pub(super) struct ScannedBatches {
     pub(super) places: BatchPositions,
 }
 
-/// Where batches are in their file.
+/// The byte positions of record batches in their segment file.
 pub(super) struct BatchPositions {
     slice: LogSlice,
     batches: Vec<BatchPosition>,
@@ -144,7 +144,7 @@ impl<'a> Walk<'a> {
         records.map_err(corrupt)?.try_for_each(|record| record.map(&mut visit)).map_err(corrupt)
     }
 
-    /// The batches that hold the next `max_records` offsets, and at least one.
+    /// Scans the record batches that cover the next `max_records` offsets; at least one batch.
     pub(super) fn batches(
         mut self,
         position: FetchPosition,
@@ -156,7 +156,8 @@ impl<'a> Walk<'a> {
             && let Some(header) = self.next_header()?
         {
             let (base_offset, last_offset) = (self.base_offset(&header)?, header.last_offset());
-            // An empty batch of an exact copy can cover billions of offsets, which a consumer would acknowledge one by one.
+            // Skip empty batches without a producer id like aborted ones. In an offset-preserving topic copy, one can cover billions of
+            // offsets, which a consumer would acknowledge one by one.
             let aborted = (header.record_count == 0 && !header.has_producer_id())
                 || (header.is_transactional() && aborted.iter().any(|it| is_part_of(&header, it)));
             let mut records = position.inspect_from.filter(|from| last_offset >= *from).map(|_| Vec::new());
@@ -171,7 +172,8 @@ impl<'a> Walk<'a> {
         Ok(ScannedBatches { batches, places: BatchPositions { slice: self.slice.clone(), batches: places } })
     }
 
-    /// The header of a compressed message of the formats before Kafka 0.11 has only its last offset.
+    /// The first offset of the current batch. In message formats before Kafka 0.11 it is read from the records, because a compressed
+    /// message's header has only the last offset.
     fn base_offset(&mut self, header: &BatchHeader) -> Result<Offset, WalkError> {
         let mut base_offset = header.base_offset;
         if header.magic < 2 {

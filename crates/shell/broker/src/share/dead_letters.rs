@@ -1,8 +1,8 @@
 //! Writes dead letters (KIP-1191), with the headers and settings of Kafka 4.4.
 //!
-//! The broker writes with its own rights, so the topic's name must have the configured prefix and the topic must allow it with
-//! `errors.deadletterqueue.group.enable`. Letters go to the partition with the source's index modulo the count, with `acks=all`.
-//! After a failure all of them are written again, so a record can have more than one letter.
+//! The broker writes dead letters with its own permissions, so the topic must have the configured name prefix and
+//! `errors.deadletterqueue.group.enable`. They are written with `acks=all` to the source partition's index modulo the partition count.
+//! After a failure all are written again, so duplicates are possible.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -63,7 +63,7 @@ pub(super) async fn write(
     let destination = destination(&source.context, &topic.name, source.key.partition).await?;
     let writer = Writer { source, topic: &topic.name, destination };
     let (mut letters, mut bytes) = (Vec::new(), 0);
-    // The records that were read last, and the offsets that this read covered.
+    // Cache the source records from the last log read, with the offset range that it covered.
     let (mut copies, mut covered) = (BTreeMap::new(), Offset::ZERO..Offset::ZERO);
     for due in due {
         for offset in (due.first_offset.0..=due.last_offset.0).map(Offset) {
@@ -185,7 +185,7 @@ fn read_records(
     let slice = match (read.error, read.slice) {
         (ErrorCode::None, Some(slice)) => slice,
         _ if read.is_downloading => return Ok(None),
-        // A new leader does not know yet that the record is committed.
+        // Fail if the high watermark has not reached the record: a new leader may not know yet that it is committed.
         (ErrorCode::None, None) if from >= read.high_watermark => {
             return Err("the high watermark is behind".to_owned());
         }
@@ -236,7 +236,8 @@ impl Writer<'_> {
         let (source, now_ms) = (self.source, self.source.now().wall_ms);
         let (partition, mut builder) =
             (source.key.partition.0.to_string(), BatchBuilder::new(BatchOptions::default()));
-        // The topic id and leader epoch let a reader check whether the offset still holds the same record.
+        // Add the source topic id and leader epoch as headers, so that a reader can check whether the source offset still holds the same
+        // record.
         let topic_id = source.key.topic_id.to_string();
         let leader_epoch = source.leader_epoch.0.to_string();
         for DeadLetterRecord { offset, due, copy } in letters {

@@ -1,6 +1,7 @@
 //! A broker's cache of decoded batches.
 //!
-//! With ordering by key, a batch of n records with one key takes n deliveries. Decompressing it for each would cost n² in all.
+//! When a share group orders deliveries by key, a batch of n records with the same key takes n deliveries. Without this cache, each would
+//! decompress the batch, at a total cost of O(n²).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -14,7 +15,8 @@ const CAPACITY_BYTES: usize = 32 << 20;
 /// The minimum record count of a cached batch. A smaller batch is cheap enough to decode for each delivery.
 const MIN_RECORDS: usize = 16;
 
-/// The leader epoch and the checksum distinguish the batches at one offset before and after a truncation or compaction.
+/// The cache key of a decoded batch. The leader epoch and CRC distinguish batches at the same offset before and after a truncation or
+/// compaction.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct BatchKey {
     partition: TopicIdPartition,
@@ -72,7 +74,7 @@ impl DecodedRecord {
     }
 }
 
-/// The records of a batch while it is decoded. It stops collecting them when they exceed the cache.
+/// Collects a batch's decoded records for the cache. Collection stops once they exceed the cache's capacity.
 #[derive(Default)]
 pub(super) struct DecodedBatch {
     records: Vec<DecodedRecord>,

@@ -50,7 +50,8 @@ pub(super) async fn run(partition: &LeaderSharePartition) -> ErrorCode {
     }
 }
 
-/// Waits while a closed partition has back-offs that its next load in this leader epoch can use.
+/// Keeps a closed share partition's redelivery back-offs available for its next load. Returns when they are taken, the leader epoch ends,
+/// or `BACKOFF_RETENTION` has passed.
 pub(super) async fn keep_backoffs(partition: &LeaderSharePartition) {
     let server = &partition.context.server;
     let (mut images, deadline) = (server.quorum.images(), server.runtime.now() + BACKOFF_RETENTION);
@@ -65,7 +66,7 @@ pub(super) async fn keep_backoffs(partition: &LeaderSharePartition) {
 /// Applies changed group settings to the share partition, until its leader epoch ends.
 async fn follow_metadata(partition: &LeaderSharePartition) -> Result<(), ErrorCode> {
     let mut images = partition.context.server.quorum.images();
-    // The error means that the node stops.
+    // Apply each metadata change until the node stops, which closes the channel.
     while images.changed().await.is_ok() {
         partition.offsets()?;
         let settings = partition.settings();
@@ -83,7 +84,8 @@ async fn follow_metadata(partition: &LeaderSharePartition) -> Result<(), ErrorCo
 
 /// Ends with an error if the group's offsets were reset or deleted after the load. The next fetch then loads the new state.
 ///
-/// A reset needs a group without members, but the share session of an evicted member keeps the partition loaded.
+/// Fails if the group's offsets were reset while this share partition was loaded. A reset needs a group without members, but the share
+/// session of an evicted member keeps the partition loaded.
 async fn detect_reset(partition: &LeaderSharePartition, stored: &Cell<Stored>) -> Result<(), ErrorCode> {
     let server = &partition.context.server;
     loop {
@@ -97,7 +99,7 @@ async fn detect_reset(partition: &LeaderSharePartition, stored: &Cell<Stored>) -
             {
                 return Err(ErrorCode::NotLeaderOrFollower);
             }
-            // Other coordinator errors need no handling here, because they also fail the next state write.
+            // Ignore coordinator errors that do not indicate an offset reset, because they also fail the next state write.
             Ok(_) => {}
             Err(_) => partition.check_due.notify_one(),
         }

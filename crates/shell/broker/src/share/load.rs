@@ -16,7 +16,7 @@ use super::{LeaderSharePartition, StateOperation};
 /// The delay before fetches get a load error, so that clients do not retry in a tight loop.
 const LOAD_FAILURE_PAUSE: Duration = Duration::from_millis(500);
 
-/// The state that the share coordinator is known to have stored.
+/// The state epoch and start offset that the share coordinator is known to have stored for a share partition.
 #[derive(Clone, Copy)]
 pub(super) struct Stored {
     pub(super) state_epoch: i32,
@@ -58,7 +58,8 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
     Ok(stored)
 }
 
-/// Reads the state, which fences the previous leader, and discards what it says about offsets that the log has lost.
+/// Reads a share partition's state from the share coordinator, which fences the previous leader. Discards the state of offsets that the
+/// log has lost.
 async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredState, ErrorCode> {
     let current = partition.leader_epoch;
     let read = ReadState { key: partition.key.clone(), leader_epoch: current };
@@ -67,11 +68,11 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
     let rewound = if previous < current { rewind_before_fencing(partition, previous).await? } else { None };
     let state = persist(partition, read.clone()).await?;
     let state_epoch = state.state_epoch;
-    // The previous leader can have written until this read, so the state is checked again.
+    // Check the share state against the log again, because the previous leader could write to it until this read fenced that leader.
     let valid = match (valid_part(partition, &state, previous)?, rewound) {
         (Some(valid), _) => {
-            // If the read did not store the current leader epoch, the coordinator already knew it. This leader may then have written
-            // the state itself, so do not rewind it.
+            // Skip the rewind if reading the share state did not make the coordinator store the current leader epoch. The coordinator
+            // then already knew that epoch, so this leader may have written the state itself.
             if stored_leader_epoch(partition).await? != current {
                 return Ok(state);
             }
@@ -86,8 +87,9 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
     Ok(StoredState { state_epoch, start_offset: valid.start_offset, batches: valid.batches })
 }
 
-/// Rewinds invalid state while it still has the `previous` epoch, the only evidence of a truncation. An interrupted load can then repeat
-/// records, but not skip any. Returns the state that is now stored, and the valid part of the old one.
+/// Rewinds share state that refers to truncated offsets, before fencing overwrites its `previous` leader epoch, the only evidence of the
+/// truncation. An interrupted load can then redeliver records, but not skip any. Returns the newly stored state and the valid part of the
+/// old one.
 async fn rewind_before_fencing(
     partition: &LeaderSharePartition,
     previous: LeaderEpoch,
@@ -95,7 +97,7 @@ async fn rewind_before_fencing(
     let read = ReadState { key: partition.key.clone(), leader_epoch: previous.max(LeaderEpoch(0)) };
     let state = match partition.context.persist(read.clone()).await {
         Ok(state) => state,
-        // After an offset reset, the coordinator knows a later epoch than the stored one.
+        // Skip the rewind if the stored leader epoch is fenced: after an offset reset, the coordinator knows a later one.
         Err(ErrorCode::FencedLeaderEpoch) => return Ok(None),
         Err(_) => persist(partition, read).await?,
     };
@@ -104,7 +106,7 @@ async fn rewind_before_fencing(
     Ok(Some((StoredState { start_offset: valid.start_offset, batches: Vec::new(), ..state }, valid)))
 }
 
-/// The part of the state that this leader's log still has; `None` if that is all of it.
+/// The stored share state cut down to the offsets that survived a log truncation; `None` if none of it was truncated.
 fn valid_part(
     partition: &LeaderSharePartition,
     state: &StoredState,

@@ -1,8 +1,8 @@
 //! The share sessions of a broker and the share partitions that they use (`SharePartitionManager`).
 //!
-//! A share partition is loaded by the first fetch and dropped when the sessions of all its members have ended. The next fetch
-//! loads it again, and so sees a start offset that an administrator has set in between. Only its back-offs are kept meanwhile. If a
-//! session outlives its membership, the partition stays loaded and `driver.rs` detects the reset.
+//! A share partition is loaded by the first fetch and unloaded when all its members' sessions have ended; only its redelivery backoffs
+//! are kept. The next fetch reloads it, and so sees any offset reset made in between. If a session outlives its group membership, the
+//! partition stays loaded and `driver.rs` detects the reset.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -10,7 +10,7 @@ pub(crate) struct ShareMetrics {
     pub(crate) acquired: Counter,
     /// Acknowledged records, indexed by the type's number on the wire: gap, accept, release, reject, renew.
     pub(crate) acknowledged: [Counter; 5],
-    /// Dead letters that were committed.
+    /// The number of records successfully written to dead-letter topics.
     pub(crate) dead_letters: Counter,
     /// Attempts to write dead letters that failed.
     pub(crate) dead_letter_failures: Counter,

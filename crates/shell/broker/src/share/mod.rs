@@ -47,7 +47,7 @@ use crate::shared_server::SharedServer;
 use decoded::DecodedBatches;
 use metrics::ShareMetrics;
 
-/// The end of the client id with which a broker calls the leaders of other partitions.
+/// The suffix of the client id that a broker uses for share group requests to other partition leaders.
 pub(crate) const LEADER_CLIENT: &str = "share-partitions";
 
 /// The state shared by all share partitions of a broker.

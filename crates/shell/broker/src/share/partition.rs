@@ -2,8 +2,8 @@
 //!
 //! Requests update the state machine on their own cores. Slow work is left to the partition's task (`driver.rs`).
 //!
-//! Waiting fetches form a queue. A step that leaves something to acquire wakes only the first; that one wakes the next after it has
-//! acquired, or when it ends. So an acknowledgement costs the same with one consumer and with hundreds.
+//! Waiting ShareFetch requests form a queue. When records become available, only the first is woken; it wakes the next after it has
+//! acquired records or ended. An acknowledgement therefore costs the same with one consumer as with hundreds.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -18,7 +18,8 @@ use headwater_storage::partition::{ParkedFetch, Partition};
 
 use super::{ShareContext, ShareSettings};
 
-/// After this long without a fetch, all members may have been evicted and the offsets reset.
+/// The time without a share fetch after which the partition checks for an offset reset, because all members may have been evicted
+/// meanwhile.
 const IDLE_MS: i64 = 3_000;
 
 pub(crate) struct LeaderSharePartition {
@@ -28,7 +29,7 @@ pub(crate) struct LeaderSharePartition {
     pub(super) context: Arc<ShareContext>,
     /// Wakes the partition's task.
     pub(super) work: Notify,
-    /// Makes the task check for an offset reset.
+    /// Wakes the share partition's task to check whether the group's offsets were reset.
     pub(super) check_due: Notify,
     state: Mutex<State>,
 }
@@ -43,10 +44,10 @@ struct State {
     kept: Option<KeptBackoffs>,
 }
 
-/// The back-offs of a share partition without consumers. Without them, consumers whose sessions are shorter than a back-off would never
-/// get its record.
+/// The redelivery back-offs kept while a share partition has no consumers. Without them, consumers whose sessions are shorter than a
+/// record's back-off would never receive it.
 pub(super) struct KeptBackoffs {
-    /// The state epoch of the back-offs, which an offset reset raises.
+    /// The share state epoch in which the redelivery back-offs were saved. An offset reset bumps the epoch, which discards them.
     pub(super) state_epoch: i32,
     pub(super) backoffs: Backoffs,
 }
@@ -63,17 +64,18 @@ pub(super) struct Active {
     pub(super) machine: SharePartition,
     pub(super) settings: ShareSettings,
     state_epoch: i32,
-    /// The start offset of an empty log is stored without a count of finished records, so DescribeShareGroupOffsets omits it as
-    /// Kafka does. The count follows with the first delivery, or when the last member leaves.
+    /// Whether the count of finished records still has to be stored. An empty log's start offset is stored without it, so that
+    /// DescribeShareGroupOffsets omits the offset as Kafka does. The count is written with the first delivery, or when the last member
+    /// leaves.
     pub(super) has_unstored_count: bool,
-    /// A member has joined, and nothing is acquired until the task has checked for an offset reset.
+    /// Set when a member joins the share group: no records are acquired until the partition's task has checked for an offset reset.
     pub(super) awaits_reset_check: bool,
     /// The time of the last share fetch, in monotonic milliseconds.
     last_fetch_ms: Option<i64>,
     /// The pending state write and dead letters for the partition's task to start.
     pub(super) write: Option<StateWrite>,
     pub(super) dead_letters: Option<Vec<DeadLetter>>,
-    /// When the task wakes by itself, in monotonic milliseconds.
+    /// When the timer of the share partition's background task next fires, in monotonic milliseconds.
     pub(super) timer_ms: Option<i64>,
     acknowledgements: BTreeMap<AckTicket, oneshot::Sender<Result<(), ErrorCode>>>,
 }
@@ -101,7 +103,8 @@ impl Active {
         }
     }
 
-    /// Takes the machine's actions. Returns whether the task has something new to do.
+    /// Processes the state machine's pending actions: queues state writes and dead letters, and completes acknowledgements. Returns
+    /// whether the partition's task has new work.
     pub(super) fn drain(&mut self, now: Now) -> bool {
         while let Some(action) = self.machine.next_action() {
             match action {
@@ -109,7 +112,7 @@ impl Active {
                 Action::WriteDeadLetters(letters) => self.dead_letters = Some(letters),
                 Action::Respond(ticket, outcome) => {
                     if let Some(sender) = self.acknowledgements.remove(&ticket) {
-                        // The connection may be closed.
+                        // Ignore a failure to send the acknowledgement result: the client's connection may have closed.
                         let _ = sender.send(outcome);
                     }
                 }
@@ -204,7 +207,8 @@ impl LeaderSharePartition {
         Arc::ptr_eq(&self.log, log) && log.leader_epoch() == self.leader_epoch
     }
 
-    /// Runs one step of the machine. `change` also returns whether records may have become available to a waiting fetch.
+    /// Applies `change` to the share partition's state machine under its lock. `change` also returns whether records may have become
+    /// available to a waiting fetch.
     ///
     /// # Errors
     /// Why the partition is closed. While it loads the result is `None`.
@@ -273,7 +277,7 @@ impl LeaderSharePartition {
         lock(&self.state).kept.is_some()
     }
 
-    /// Hands the back-offs of a closed partition to its successor, and wakes its task so that it ends.
+    /// Takes a closed share partition's redelivery back-offs for its next load, and wakes its old task so that it exits.
     pub(super) fn take_kept_backoffs(&self) -> Option<KeptBackoffs> {
         let kept = lock(&self.state).kept.take();
         self.work.notify_one();
@@ -288,8 +292,8 @@ impl LeaderSharePartition {
             let now_ms = self.now().monotonic_ms;
             let was_idle =
                 active.last_fetch_ms.replace(now_ms).is_none_or(|last_ms| now_ms - last_ms >= IDLE_MS);
-            // Only a new member waits for the offset reset check. Otherwise a slow member with `fetch.max.wait.ms=0` would never get
-            // records.
+            // Make fetches wait for the check for a share group offset reset only when a new member joins. If they also waited after each
+            // idle period, a slow member with `fetch.max.wait.ms=0` would never get records.
             active.awaits_reset_check |= is_new;
             if is_new || was_idle {
                 self.check_due.notify_one();
@@ -304,7 +308,7 @@ impl LeaderSharePartition {
 
     /// Releases the records of a member whose session has ended.
     pub(super) fn leave(&self, member: &str) {
-        // A closed partition holds no records.
+        // Ignore the error of a closed share partition, which has no acquired records to release.
         let _ = self.step(|active, _| (active.machine.release_member(member), true));
         let mut state = lock(&self.state);
         if state.members.remove(member) && state.members.is_empty() {
@@ -325,7 +329,7 @@ impl LeaderSharePartition {
                 }
             };
             self.context.metrics.count(batches);
-            // Records become available only when the write has completed.
+            // Do not wake waiting fetches yet: released records become available only after the share state write completes.
             (pending, false)
         });
         let pending = stepped.and_then(|pending| pending.ok_or(ErrorCode::InvalidRecordState));

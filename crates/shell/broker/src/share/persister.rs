@@ -1,4 +1,5 @@
-//! Calls to the share coordinator (`PersisterStateManager`): directly if it is on this broker, else by APIs 83 to 87.
+//! Sends operations to the share coordinator (`PersisterStateManager`): directly if it is on this broker, otherwise as share group state
+//! requests (API keys 83 to 87).
 //!
 //! Every operation may be repeated, so one that fails for a transient reason is retried, at the coordinator's new broker if it
 //! has moved. The first call creates `__share_group_state`.
@@ -29,7 +30,7 @@ use super::{Leader, ShareContext};
 use crate::coordinator::SHARE_STATE_TOPIC;
 use crate::inter_broker::RemoteBroker;
 
-/// How long an operation is retried: half of the 30 s for which a client waits for its acknowledgement.
+/// How long a share coordinator operation is retried: half of the 30 s for which a client waits for the response to its acknowledgement.
 const RETRY_FOR: Duration = Duration::from_secs(15);
 /// The first and the longest pause between two attempts.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
@@ -49,7 +50,7 @@ pub(crate) trait StateOperation:
     type Output: Send + 'static;
     type Request: Request<Response: Send> + Send + 'static;
 
-    /// The output on a broker that stores no share state.
+    /// The operation's result on a broker that stores no share state.
     const WITHOUT_STATE: Self::Output;
 
     fn share_partition(&self) -> &SharePartitionKey;
@@ -161,7 +162,7 @@ impl ShareContext {
         let index = self.coordinators.partition_for(&key.to_string());
         let Some((topic_id, index)) = topic_id.zip(index) else {
             let topic = self.coordinators.service.topic();
-            // `ensure` logs a failure, and the next attempt tries to create the topic again.
+            // Try to create the share state topic. Ignore a failure: `ensure` logs it, and the next attempt tries again.
             let _ = topic.ensure(&self.partitions, &self.server.quorum, &self.server.runtime).await;
             return Err(ErrorCode::CoordinatorNotAvailable);
         };
@@ -235,7 +236,7 @@ fn is_transient(error: ErrorCode) -> bool {
             | ErrorCode::CoordinatorLoadInProgress
             | ErrorCode::NotCoordinator
             | ErrorCode::NetworkException
-            // The coordinator's broker has older metadata than this one.
+            // An unknown topic is retriable too, because the coordinator's broker may have older metadata than this one.
             | ErrorCode::UnknownTopicOrPartition
     )
 }

@@ -21,7 +21,8 @@ enum Stage {
 pub(super) struct ExpiryWarnings(BTreeMap<String, (Validity, Stage, i64)>);
 
 impl ExpiryWarnings {
-    /// The warning that is due for the certificate of `connections`: once a day, and at once for another certificate or stage.
+    /// Returns a warning if the certificate used for `connections` is not yet valid, expires soon or has expired. The warning repeats
+    /// daily, or immediately if the certificate or its state changes.
     pub(super) fn due(&mut self, connections: &str, validity: &Validity, now_ms: i64) -> Option<String> {
         let left_ms = validity.until_ms.saturating_sub(now_ms);
         let (stage, text) = if now_ms < validity.from_ms {

@@ -35,7 +35,7 @@ impl Links {
         })
     }
 
-    /// Whether there are certificates that may be renewed.
+    /// Whether connections to other brokers or controllers use TLS, and so have certificates to renew.
     pub(crate) fn are_encrypted(&self) -> bool {
         self.brokers.encryption.is_some() || self.controllers.encryption.is_some()
     }
@@ -108,7 +108,7 @@ impl LinkSecurity {
 impl Encrypting {
     fn new(runtime: &Runtime, wanted: &LinkEncryption) -> Result<Self, String> {
         let refused = |why: &dyn Display| format!("connections to other nodes: {why}");
-        // Hash before loading, so that the next check detects a change in between.
+        // Hash the key store and trust store files before loading them, so that the next renewal check detects a change made in between.
         let files = files(runtime, wanted);
         let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
         let identity = wanted.key_store.as_ref().map(|store| Identity::load(store, &read));

@@ -92,7 +92,7 @@ pub(crate) fn of_listener(
 ) -> Result<Option<Tls>, String> {
     let Some(encryption) = config.encryption(listener) else { return Ok(None) };
     let refused = |why: &dyn Display| format!("listener {listener}: {why}");
-    // Hash before loading, so that the next check detects a change in between.
+    // Hash the key store and trust store files before loading them, so that the next renewal check detects a change made in between.
     let files = files(runtime, encryption);
     let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
     let identity = Identity::load(&encryption.key_store, &read).map_err(|why| refused(&why))?;

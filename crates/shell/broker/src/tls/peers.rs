@@ -1,7 +1,8 @@
-//! Whether new stores still let this node talk to nodes that have not changed theirs (`SslFactory.SslEngineValidator`).
+//! Checks that new key stores and trust stores still allow TLS connections to nodes that use the old ones
+//! (`SslFactory.SslEngineValidator`).
 //!
-//! The other nodes are assumed to be configured as this one was. So the current and the next configuration must be able to connect to
-//! each other in both directions, and the next one to itself.
+//! Other nodes are assumed to use this node's current TLS configuration. Handshakes must therefore succeed between the current and the
+//! new configuration in both directions, and between two nodes with the new one.
 
 use headwater_runtime::Runtime;
 use headwater_tls::{ClientTerms, Connector, try_handshake};
@@ -18,11 +19,12 @@ pub(super) struct PeerTls<'a> {
 /// Tests TLS handshakes with the current and the new certificates. The error says which handshake fails, and why.
 pub(super) fn check(runtime: &Runtime, current: &PeerTls<'_>, next: &PeerTls<'_>) -> Result<(), String> {
     let connect = |client: &PeerTls<'_>, server: &PeerTls<'_>| {
-        // Each node has its own host name.
+        // Disable host name verification for the test handshake, because each node has its own host name.
         let connector = Connector::new(runtime, &ClientTerms { checks_names: false, ..client.link.clone() });
         try_handshake(&connector, "localhost", &server.listener.acceptor)
     };
-    // Skip the check if the current configuration cannot connect to itself: an expired certificate must be replaceable.
+    // Skip the compatibility check of the new TLS stores if the current ones cannot complete a handshake with themselves, so that an
+    // expired certificate can be replaced.
     if connect(current, current).is_err() {
         return Ok(());
     }

@@ -99,7 +99,7 @@ impl ActiveTls {
         })
     }
 
-    /// Checks that `next` may replace the active configuration.
+    /// Checks that the reloaded TLS configuration `next` may replace the active one, including for connections to other nodes.
     fn check_next(&self, runtime: &Runtime, next: &Self, has_peers: bool) -> Result<(), String> {
         let (Some(before), Some(after)) = (&self.listener, &next.listener) else { return Ok(()) };
         let (before, after) = (before.load_full(), after.load_full());
@@ -155,7 +155,7 @@ pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) 
             continue;
         }
         let checked = ActiveTls::load(runtime, next, name).and_then(|next| {
-            // Skip the comparison if the current files can no longer be loaded.
+            // Skip the compatibility check against the current certificates if their files can no longer be loaded.
             ActiveTls::load(runtime, current, name)
                 .map_or(Ok(()), |current| current.check_next(runtime, &next, true))
         });

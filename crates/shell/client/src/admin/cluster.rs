@@ -1,4 +1,4 @@
-//! The cluster: brokers, features, quorum, versions, log directories, producers.
+//! Admin operations on the cluster: brokers, features, the metadata quorum, API versions and log directories.
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
 use headwater_link::Link;
@@ -122,7 +122,8 @@ impl Admin {
         };
         let response = self.of_controller("updateFeatures", make).await?;
         let whole = check_with(response.error_code, response.error_message.as_deref());
-        // From version 2 on there are no results for single features: all or nothing.
+        // From version 2 the response has no per-feature results, because the update is atomic; the top-level result then applies to each
+        // feature.
         let mut answers: BTreeMap<String, Result<()>> = response
             .results
             .into_iter()
@@ -271,7 +272,7 @@ impl Admin {
         together(brokers.iter().map(async |broker| {
             let answer = self.call(&Target::Node(*broker), &request).await;
             let answer = answer.and_then(|response| {
-                // Before version 3, an authorization failure is reported as an empty list.
+                // Treat an empty result for all topics as an authorization failure, which is how brokers report one before version 3.
                 let refused = response.results.is_empty() && response.error_code == 0;
                 let code = if refused && request.topics.is_none() {
                     ErrorCode::ClusterAuthorizationFailed.code()

@@ -73,7 +73,7 @@ pub enum AlterOperation {
     Delete = 1,
     /// Add the value to the list.
     Append = 2,
-    /// Take the value out of the list.
+    /// Removes the value from a list-valued setting.
     Subtract = 3,
 }
 

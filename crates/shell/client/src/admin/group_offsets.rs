@@ -1,4 +1,4 @@
-//! Committed offsets of groups: listed, altered, deleted.
+//! Admin operations that list, alter and delete the committed offsets of groups.
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
 use headwater_macros::boxed;
@@ -216,7 +216,7 @@ impl Admin {
                 for topic in response.topics {
                     for it in topic.partitions {
                         let answer = check(it.error_code);
-                        // A coordinator error applies to all partitions.
+                        // Fail the whole attempt on a coordinator error, because it applies to all partitions.
                         if let Err(error) = &answer
                             && is_of_coordinator(error)
                         {

@@ -1,4 +1,4 @@
-//! Groups: listed, described, deleted, members removed.
+//! Admin operations that list, describe and delete groups, and remove their members.
 
 use std::collections::BTreeMap;
 
@@ -75,7 +75,7 @@ impl Admin {
         Ok(groups.into_values().collect())
     }
 
-    /// As [`Admin::list_groups`], for one broker and in the order of its response.
+    /// Lists the groups of one broker, in the order of its response, with the filters of [`Admin::list_groups`].
     ///
     /// # Errors
     /// The broker does not respond in time, or its coordinator is still loading at the timeout.
@@ -163,7 +163,8 @@ impl Admin {
                 let classic = self.describe_classic_groups(&[group.to_owned()]).await;
                 let classic = classic.into_iter().next().ok_or_else(no_answer)?;
                 match classic.1 {
-                    // For a share group or a streams group, "is not a consumer group" is the better message.
+                    // If neither API finds the group, return the ConsumerGroupDescribe error: its "is not a consumer group" is clearer
+                    // for a share group or streams group.
                     Err(second)
                         if second.is(ErrorCode::GroupIdNotFound) && error.is(ErrorCode::GroupIdNotFound) =>
                     {

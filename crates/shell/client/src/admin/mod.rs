@@ -83,7 +83,7 @@ impl Admin {
         Admin { cluster: Cluster::new(runtime, config) }
     }
 
-    /// As [`Admin::new`], from Kafka properties. Warnings are logged.
+    /// Creates an admin client like [`Admin::new`], from Kafka properties. Configuration warnings are logged.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] with Apache Kafka's message.
@@ -170,7 +170,8 @@ impl Admin {
                 let response = attempt(link, self.timeout_ms(deadline)).await;
                 let response = self.invalidate_target_on_error(&target, response)?;
                 let codes = Admin::codes_of(&response);
-                // For quorum requests, an inactive controller returns NOT_LEADER_OR_FOLLOWER instead of NOT_CONTROLLER.
+                // Treat NOT_LEADER_OR_FOLLOWER from a controller like NOT_CONTROLLER: an inactive controller returns it for quorum
+                // requests.
                 let has_resigned =
                     self.cluster.config().controllers && codes.contains(&ErrorCode::NotLeaderOrFollower);
                 if has_resigned || codes.contains(&ErrorCode::NotController) {

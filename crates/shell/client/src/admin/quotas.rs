@@ -51,7 +51,7 @@ pub enum QuotaMatch {
     Name(String),
     /// Matches the default entity.
     Default,
-    /// Matches any entity that has the component.
+    /// Matches every quota entity that includes this entity type, whatever its name.
     Any,
 }
 
@@ -74,7 +74,7 @@ impl Admin {
         each.collect()
     }
 
-    /// As [`Admin::describe_client_quotas`], in the form and the order of the broker's response.
+    /// Describes client quotas like [`Admin::describe_client_quotas`], but returns the entries as they are in the broker's response.
     ///
     /// # Errors
     /// As [`Admin::describe_client_quotas`].

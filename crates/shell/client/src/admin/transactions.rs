@@ -143,7 +143,7 @@ impl AbortTransaction {
         AbortTransaction {
             partition,
             producer_id: producer.producer_id,
-            // Only the DescribeProducers response has a 32-bit producer epoch.
+            // Narrow the producer epoch to 16 bits; only the DescribeProducers response encodes it in 32.
             producer_epoch: i16::try_from(producer.producer_epoch).unwrap_or(-1),
             // The coordinator epoch is −1 before the first marker. Use 0 then, because no coordinator has a lower epoch.
             coordinator_epoch: producer.coordinator_epoch.max(0),
@@ -152,7 +152,7 @@ impl AbortTransaction {
 }
 
 impl fmt::Display for AbortTransaction {
-    /// Uses the format of Kafka's error messages.
+    /// Formats the transaction like Java's `AbortTransactionSpec`, as it appears in Kafka's error messages.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { partition, producer_id, producer_epoch, coordinator_epoch } = self;
         write!(

@@ -48,7 +48,7 @@ pub struct ClientConfig {
     pub max_response_bytes: usize,
 }
 
-/// Larger than any expected response: `fetch.max.bytes` limits a response to 50 MiB plus one batch.
+/// The response size limit. It exceeds any expected response, because the default `fetch.max.bytes` allows 50 MiB plus one batch.
 const MAX_RESPONSE_BYTES: usize = 1 << 30;
 
 impl ClientConfig {

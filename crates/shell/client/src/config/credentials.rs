@@ -89,7 +89,7 @@ impl Credentials {
         }
     }
 
-    /// As [`Credentials::bearer`], for clients that outlive a token.
+    /// OAUTHBEARER credentials whose token the application can replace, unlike [`Credentials::bearer`]; for clients that outlive a token.
     #[must_use]
     pub fn renewable_bearer(token: &RenewableToken) -> Credentials {
         Credentials {
@@ -155,7 +155,7 @@ fn password_login(
     is_delegation_token: bool,
 ) -> Result<SaslCredentials> {
     for (what, text) in [("user name", user), ("password", &password.0)] {
-        // PLAIN separates its fields with NUL.
+        // Reject NUL characters, because SASL/PLAIN uses them to separate its fields.
         if text.is_empty() || text.contains('\0') {
             return Err(invalid(format!("the {what} is empty or has a NUL character")));
         }

@@ -35,7 +35,7 @@ pub type Properties = BTreeMap<String, String>;
 /// The type of a client. Each type has its own settings and defaults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// `AdminClientConfig`.
+    /// An admin client, with the settings of Kafka's `AdminClientConfig`.
     Admin,
     /// `ProducerConfig`.
     Producer,
@@ -110,7 +110,7 @@ impl Loaded {
             loaded.values.insert(row.name, value);
         }
         for key in given.keys().filter(|key| !rows.contains_key(key.as_str())) {
-            // Transport security settings must not be ignored silently.
+            // Reject an unsupported `ssl.*` or `sasl.*` setting that would apply to this connection, instead of silently ignoring it.
             if (key.starts_with("ssl.") || key.starts_with("sasl.")) && has_effect(key, protocol, mechanism) {
                 return Err(Error::new(ErrorKind::Config, format!("{key} is not supported by this client")));
             }

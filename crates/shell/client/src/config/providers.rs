@@ -68,7 +68,7 @@ pub fn resolve(
         *text = replaced(key, text, &providers, &mut stayed)?;
         for (variable, has_provider) in stayed {
             let nothing = || format!("{key}: ${{{variable}}} names nothing that is there or may be read");
-            // Without a provider, the variable's text may be part of the secret, so the message omits it.
+            // Omit the variable from the message if it has no provider: the `${...}` text may then be a literal part of a secret.
             let no_provider =
                 || format!("{key} has a variable, and {KEY} names no provider with a class for it");
             match (is_secret(key), has_provider) {
@@ -85,12 +85,12 @@ pub fn resolve(
     Ok((resolved, unknown))
 }
 
-/// As [`resolve`], for a client. Removes the providers' own settings after resolving.
+/// Substitutes `config.providers` variables in a client's settings with [`resolve`], then removes the providers' own settings.
 ///
 /// # Errors
 /// Those of [`resolve`].
 pub fn resolve_for_client(texts: BTreeMap<String, String>) -> Result<BTreeMap<String, String>, ConfigError> {
-    // An unknown provider class is harmless if no value contains a variable.
+    // Skip loading the providers if no value contains a variable, so that an unknown provider class is not an error.
     if !texts.values().any(|text| text.contains("${")) {
         return Ok(texts);
     }

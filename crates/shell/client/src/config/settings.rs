@@ -16,7 +16,8 @@ const ROLES: [Role; 3] = [Role::Admin, Role::Producer, Role::Consumer];
 pub(crate) struct Settings {
     properties: Properties,
     credentials: Option<Credentials>,
-    /// The result of reading the `ssl.*` and `sasl.*` properties. A part that is `None` is read for each client.
+    /// The TLS and SASL configuration parsed once from the `ssl.*` and `sasl.*` properties, for reuse by all clients. If either is
+    /// `None`, each client parses it itself.
     parsed: Security,
 }
 
@@ -65,7 +66,7 @@ impl Settings {
         self.parsed.login = Some(Arc::new(ProvidedTokens(provider)));
     }
 
-    /// The parsed properties of a role.
+    /// Parses the properties for one client type: admin client, producer or consumer.
     pub(crate) fn load(&self, role: Role) -> Result<Loaded> {
         let mut loaded = Loaded::parse(role, &self.properties)?;
         loaded.parsed = self.parsed.clone();
@@ -89,7 +90,7 @@ impl Settings {
         Ok(loaded.warnings)
     }
 
-    /// These settings without the properties that only other roles have.
+    /// A copy of these settings without the properties that apply only to other client types.
     pub(crate) fn for_role(&self, role: Role) -> Settings {
         let mut settings = self.clone();
         settings.properties.retain(|key, _| has_key(role, key) || !is_known(key));

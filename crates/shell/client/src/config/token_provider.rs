@@ -24,10 +24,10 @@ pub type PendingToken = Pin<Box<dyn Future<Output = Result<String, TokenError>>>
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TokenError {
-    /// An outage. The client retries, as after a lost connection.
+    /// The token source is temporarily unavailable. The client retries, as after a lost connection.
     #[error("cannot get a token: {0}")]
     Unavailable(String),
-    /// The operation fails with an authentication error.
+    /// The token request was rejected. The client operation that needed the token fails with an authentication error.
     #[error("cannot get a token: {0}")]
     Refused(String),
 }

@@ -16,7 +16,7 @@ use crate::error::{Error, ErrorKind, Result};
 pub struct PartitionBatch {
     /// The records; none if no fetch has returned any.
     pub records: Batch,
-    /// The next offset to read, once it is known. It also passes transaction markers and aborted records.
+    /// The next offset to read, once it is known. It also advances past transaction markers and aborted records.
     pub position: Option<i64>,
     /// The high watermark, or with `read_committed` the last stable offset, as of the last fetch.
     pub end_offset: Option<i64>,
@@ -26,7 +26,7 @@ impl Consumer {
     /// Takes up to `max_records` records that have been fetched from one partition, without waiting. It is for partitions that were
     /// assigned with [`Consumer::assign`]: it neither commits nor takes part in a group.
     ///
-    /// A partition that is not polled stops the fetches from its broker once its buffer is full, so pause it.
+    /// Pause any partition that you stop polling. Otherwise its buffer fills up and blocks all fetches from its broker.
     ///
     /// # Errors
     /// [`ErrorKind::IllegalState`] for a partition that is not assigned. Otherwise as [`Consumer::poll`]: the error may be that of

@@ -196,7 +196,7 @@ impl Core {
                 if number.is_some_and(|number| self.commits.get() != number) {
                     return Ok(());
                 }
-                // The epoch may have changed since the previous attempt.
+                // Read the member identity on each attempt, because the member epoch may have changed.
                 let identity = self.identity();
                 if by_member && identity.is_none() {
                     return Err(Error::api(ErrorCode::UnknownMemberId, Some(NO_MEMBER.to_owned()))
@@ -216,7 +216,7 @@ impl Core {
                         self.cluster.lost(&target);
                         Err(error)
                     }
-                    // The coordinator has a newer member epoch, which the next heartbeat returns.
+                    // Make STALE_MEMBER_EPOCH retriable, because the next heartbeat returns the new member epoch.
                     Err(error) if error.is(ErrorCode::StaleMemberEpoch) && self.may_repeat(&request) => {
                         Err(Error::timeout(error.message()))
                     }

@@ -29,7 +29,7 @@ pub enum GroupProtocol {
     Consumer,
 }
 
-/// Settings that apply to only one group protocol, or only to share groups.
+/// Settings that apply only to the classic group protocol. The next two lists are for the consumer protocol and for share groups.
 const CLASSIC_ONLY: &[&str] =
     &["partition.assignment.strategy", "heartbeat.interval.ms", "session.timeout.ms"];
 const CONSUMER_ONLY: &[&str] = &["group.remote.assignor"];
@@ -46,7 +46,7 @@ pub struct ConsumerConfig {
     pub reset: ResetPolicy,
     /// `isolation.level`.
     pub isolation: IsolationLevel,
-    /// `enable.auto.commit`, `auto.commit.interval.ms`.
+    /// The value of `auto.commit.interval.ms`, if `enable.auto.commit` is on.
     pub auto_commit_ms: Option<u64>,
     /// `allow.auto.create.topics`.
     pub create_topics: bool,

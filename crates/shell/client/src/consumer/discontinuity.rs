@@ -18,7 +18,8 @@ use crate::position::{Discontinuity, LogBounds, LogPosition, PositionCheck, is_o
 /// Precedes the topic id in the metadata of a committed offset.
 const TOPIC_ID_PREFIX: &str = "headwater.topic.id=";
 
-/// Stores the topic id in the metadata. A commit names its topic, so without the id a late commit would apply to a recreated topic.
+/// Stores the topic id in the committed offset's metadata. Commits identify topics by name, so without the id a late commit would apply
+/// to a recreated topic.
 impl From<LogPosition> for CommittedOffset {
     fn from(LogPosition { topic_id, offset, leader_epoch }: LogPosition) -> CommittedOffset {
         let metadata =
@@ -27,7 +28,8 @@ impl From<LogPosition> for CommittedOffset {
     }
 }
 
-/// The topic id is unknown unless the committed offset's metadata contains it in this client's format.
+/// Converts a committed offset to a log position. The topic id is zero (unknown) unless the offset's metadata contains it in this
+/// client's format.
 impl From<&CommittedOffset> for LogPosition {
     fn from(committed: &CommittedOffset) -> LogPosition {
         let topic_id = committed.metadata.strip_prefix(TOPIC_ID_PREFIX).and_then(|id| id.parse().ok());
@@ -44,7 +46,8 @@ impl Consumer {
     /// [`Consumer::resume_after`], seeks to a valid position or gives up the partition. No record after the discontinuity is returned
     /// before that. `auto.offset.reset` then applies only to partitions without a committed offset.
     ///
-    /// [`Consumer::positions`] and commits of them carry the topic id; [`LogPosition::from`] reads it. [`Consumer::seek`] keeps the id.
+    /// The offsets from [`Consumer::positions`], and their commits, then include the topic id, which [`LogPosition::from`] extracts.
+    /// [`Consumer::seek`] keeps a partition's topic id.
     pub fn report_discontinuities(&self) {
         self.core.state.borrow_mut().reports_discontinuities = true;
     }
@@ -91,7 +94,8 @@ impl Consumer {
         self.core.check_positions(positions).await
     }
 
-    /// Moves back to a record that was polled and not used. It keeps the leader epoch, so that a truncation is still detected.
+    /// Seeks back to a record that was polled but not processed. The position keeps its leader epoch, so that log truncation is still
+    /// detected.
     pub(crate) fn rewind(&self, partition: &TopicPartition, offset: i64) {
         if let Some(it) = self.core.state.borrow_mut().partitions.get_mut(partition) {
             let epoch = it.position.map_or(-1, |position| position.epoch);
@@ -131,7 +135,8 @@ impl Core {
         let mut versions = Vec::new();
         let mut positions = Vec::new();
         for (key, it) in &self.state.borrow().partitions {
-            // Records that were fetched from a deleted topic are returned first.
+            // Check a position only once the partition's buffer is empty, so that records fetched from a deleted topic are returned
+            // first.
             if it.continuity == Continuity::Suspect
                 && it.fetched.is_empty()
                 && self.cluster.now() >= it.rest_until
@@ -194,7 +199,7 @@ impl Core {
     ) -> Each<TopicPartition, PositionCheck> {
         let cluster = &self.cluster;
         let deadline = cluster.after_ms(self.config.client.request_timeout_ms);
-        // The cached metadata may be older than a position.
+        // Refresh the topic metadata first, because the cache may be older than the positions being checked.
         let topics: BTreeSet<String> = positions.iter().map(|(key, _)| key.topic.clone()).collect();
         let topics = Topics::Named(topics.into_iter().collect());
         let refresh = async || cluster.refresh(&topics, false, deadline).await;

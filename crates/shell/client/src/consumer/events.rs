@@ -24,7 +24,7 @@ pub enum ConsumerEvent {
 }
 
 impl ConsumerEvent {
-    /// The records; none for a step of a rebalance.
+    /// The event's records, or an empty batch for a rebalance event.
     pub(crate) fn into_records(self) -> Batch {
         match self {
             ConsumerEvent::Records(batch) => batch,
@@ -43,7 +43,7 @@ impl Consumer {
         self.wait(Tick::NEVER, true, || false).await
     }
 
-    /// As [`Consumer::next_event`], but after `timeout` it returns an empty batch.
+    /// Waits for records or a rebalance event like [`Consumer::next_event`], but returns an empty batch after `timeout`.
     ///
     /// # Errors
     /// As [`Consumer::poll`].

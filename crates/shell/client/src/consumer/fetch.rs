@@ -46,7 +46,8 @@ pub(super) async fn run(core: Rc<Core>) {
     while !core.closing.get() {
         let woken = core.wake.notified();
         look(&core, &busy);
-        // No backoff can expire while all partitions are being fetched, and the responses wake this task.
+        // Use the longer idle timer while all partitions have a fetch in flight: no back-off can expire then, and the responses wake this
+        // task.
         let is_idle = core.idle_fetch_wait.get().is_some()
             && core.state.borrow().partitions.values().all(|it| it.in_flight);
         select2(woken, core.cluster.runtime().sleep(if is_idle { IDLE_TICK } else { TICK })).await;
@@ -347,7 +348,8 @@ fn take_partition(
         let aborted = data.aborted_transactions.unwrap_or_default();
         aborted.into_iter().map(|it| (it.producer_id, it.first_offset)).collect()
     });
-    // Without a copy, each slow partition would keep whole responses in memory, with the records of all other partitions.
+    // Copy the partition's records if partitions are polled separately. Otherwise each slow partition would keep whole Fetch responses in
+    // memory.
     let (source, range) = match is_polled_by_partition {
         true => (Arc::new(source[range.clone()].to_vec()), 0..range.len()),
         false => (source.clone(), range),
@@ -366,7 +368,7 @@ fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionD
         ErrorCode::OffsetOutOfRange => match it.preferred.take() {
             // The preferred replica may lag, so retry at the leader.
             Some(_) => {}
-            // Return the buffered records before resetting, however long that takes.
+            // Postpone the offset reset until the application has consumed the buffered records.
             None if !it.fetched.is_empty() => it.rest_until = rest,
             None => {
                 drop(state);
@@ -413,7 +415,7 @@ fn end_session(core: &Core, link: &Link, asked: Asked) {
     if let Some(version) = version {
         let mut request = request(core, version, asked);
         request.max_wait_ms = 0;
-        // The response is ignored.
+        // Send the Fetch request that closes the session, without waiting for its response.
         drop(link.send(version, &request, &[], core.cluster.after_ms(1_000)));
     }
 }

@@ -72,7 +72,7 @@ impl Core {
         self.gave.set(!batch.is_empty());
         self.wake.notify_one();
         match trouble {
-            // Good records first; the error comes with the next poll.
+            // Return a partition's error now only if there are no records; otherwise keep it for the next poll.
             Some(error) if batch.is_empty() => Err(error),
             Some(error) => {
                 state.tell(error);

@@ -50,7 +50,7 @@ use crate::net::cluster::{Cluster, Topics};
 use group::{Group, Membership};
 use state::{DeferredWork, Position, State};
 
-/// `ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`.
+/// The time limit for closing a consumer, the same as Java's `ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`.
 const CLOSE_MS: u64 = 30_000;
 
 struct Core {
@@ -66,7 +66,7 @@ struct Core {
     /// Wakes waiting polls.
     arrived: Notify,
     closing: Cell<bool>,
-    /// See [`Consumer::set_idle_fetch_wait`].
+    /// An override of `fetch.max.wait.ms` for an idle consumer; see [`Consumer::set_idle_fetch_wait`].
     idle_fetch_wait: Cell<Option<Duration>>,
     /// Whether records were returned since the background tasks last had a chance to run.
     gave: Cell<bool>,
@@ -117,7 +117,7 @@ impl Consumer {
         Consumer { core }
     }
 
-    /// As [`Consumer::new`], from Kafka properties. Warnings are logged.
+    /// Creates a consumer like [`Consumer::new`], from Kafka properties. Configuration warnings are logged.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with Apache Kafka's message.
@@ -391,7 +391,7 @@ impl Consumer {
         self.end().await
     }
 
-    /// As [`Consumer::close`], through a shared reference.
+    /// Commits, leaves the group and closes the connections like [`Consumer::close`], but through a shared reference.
     #[boxed]
     pub(crate) async fn end(&self) -> Result<()> {
         let outcome = self.end_reading(self.core.cluster.after_ms(CLOSE_MS)).await;

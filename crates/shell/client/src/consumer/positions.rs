@@ -19,7 +19,7 @@ use crate::net::routing::Target;
 use crate::net::spread::by_topic;
 use crate::position::LogPosition;
 
-/// Partitions with their seek version at the start of a lookup.
+/// Partitions with the value of their seek counter at the start of an offset lookup, so that a later seek invalidates the result.
 type Versioned = BTreeMap<TopicPartition, u64>;
 
 /// Makes one attempt to resolve missing or unvalidated positions. Returns whether there were any.
@@ -85,7 +85,7 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
                     }
                 }
             }
-            // A fenced member also gets the error in its heartbeat response.
+            // Back off without reporting retriable or membership errors; a fenced member also gets the error in its heartbeat response.
             Err(error)
                 if error.retriable()
                     || (core.is_modern()
@@ -225,7 +225,7 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
                 drop(state);
                 apply_policy(core, &key, Some(position.offset));
             }
-            // Records after the position that came from an earlier leader may have been truncated.
+            // The position is valid, but discard records buffered from an earlier leader, because they may have been truncated.
             Some(Ok(_)) if it.fetch_epoch < epoch => it.drop_fetched(),
             Some(Ok(_)) => {}
             // Skip validation if the broker lacks OffsetForLeaderEpoch. Retriable errors are retried.
@@ -307,7 +307,7 @@ impl Core {
                     self.cluster.lost(&target);
                 }
                 match answer {
-                    // The coordinator has a newer member epoch, which the next heartbeat returns.
+                    // Make STALE_MEMBER_EPOCH retriable, because the next heartbeat returns the new member epoch.
                     Err(error) if error.is(ErrorCode::StaleMemberEpoch) && self.identity().is_some() => {
                         Err(Error::timeout(error.message()))
                     }

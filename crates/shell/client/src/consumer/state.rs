@@ -26,13 +26,15 @@ pub(super) struct Position {
     pub(super) epoch: i32,
 }
 
-/// The work that is deferred until the next poll, after an event has reported a newly assigned partition.
+/// What the consumer postpones until the next poll after reporting a newly assigned partition to the application: fetching, and possibly
+/// the lookup of its position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DeferredWork {
     Nothing,
-    /// Only fetches are deferred, because the program has requested the position.
+    /// The partition is not fetched yet, but its position is still looked up, because the application has requested it.
     Fetches,
-    /// The position lookup is deferred too, because it fails without a committed offset or a reset policy.
+    /// Defers the partition's position lookup as well as its fetches, because the lookup fails without a committed offset or a reset
+    /// policy.
     Everything,
 }
 
@@ -40,9 +42,9 @@ pub(super) enum DeferredWork {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Continuity {
     Intact,
-    /// Nothing is fetched until the position has been compared with the leader's log.
+    /// The position may be invalid. Nothing is fetched until it has been compared with the leader's log.
     Suspect,
-    /// Polls fail until the program seeks.
+    /// The position is invalid, and polls fail until the application seeks.
     Broken(Box<Discontinuity>),
 }
 
@@ -53,7 +55,7 @@ pub(super) struct Assigned {
     pub(super) partition: i32,
     /// The consumer's position in the partition; `None` until it is known.
     pub(super) position: Option<Position>,
-    /// The topic that the position belongs to; zero if it is unknown.
+    /// The id of the topic that the fetch position refers to; zero if unknown.
     pub(super) topic_id: Uuid,
     pub(super) continuity: Continuity,
     /// The leader epoch of the last fetch request.
@@ -126,7 +128,7 @@ impl Assigned {
         }
     }
 
-    /// Stops fetching until the position has been checked.
+    /// Discards the partition's fetched records, and stops fetching until the position has been checked against the leader's log.
     pub(super) fn suspect(&mut self) {
         self.drop_fetched();
         self.continuity = Continuity::Suspect;
@@ -149,7 +151,7 @@ impl Assigned {
         self.in_flight = false;
     }
 
-    /// The offset to fetch next, if something is to be fetched.
+    /// The partition's next fetch offset; `None` if it must not be fetched now, for example while it is paused or backing off.
     pub(super) fn fetch_offset(&self, now: Tick) -> Option<i64> {
         let position = self.position.filter(|_| self.continuity == Continuity::Intact)?;
         let idle = !self.paused && !self.in_flight && !self.failed && self.reset.is_none();
@@ -160,9 +162,10 @@ impl Assigned {
         Some(self.fetched.back().map_or(position.offset, Fetched::end))
     }
 
-    /// As [`Assigned::fetch_offset`], but `None` until the position has been validated with the leader of this epoch.
+    /// The next offset to fetch ([`Assigned::fetch_offset`]); `None` until the position has been validated with the leader of this epoch.
     pub(super) fn fetch_offset_in_epoch(&mut self, leader_epoch: i32, now: Tick) -> Option<i64> {
-        // Only the position is validated. The new leader may not have the buffered records after it.
+        // Discard the buffered records after a leader change: only the position gets validated, and the new leader may lack the records
+        // after it.
         if leader_epoch > self.fetch_epoch && !self.fetched.is_empty() {
             self.drop_fetched();
         }
@@ -191,7 +194,8 @@ pub(super) struct State {
 const MAX_ERRORS: usize = 100;
 
 impl State {
-    /// The error of the next poll. A discontinuity is returned until the program has handled it.
+    /// The error that the next poll returns, if any. An invalid-position error (a discontinuity) is repeated until the application
+    /// resolves it.
     pub(super) fn next_error(&mut self) -> Option<Error> {
         if self.may_have_discontinuity {
             if let Some(discontinuity) = self.partitions.values().find_map(Assigned::discontinuity) {

@@ -181,7 +181,8 @@ impl<C: Borrow<Consumer> + Unpin> Stream for RecordStream<C> {
                 return Poll::Ready(None);
             }
             if core.gave.take() {
-                // A fetch is exhausted. Yield, so that the next one starts even if this task never waits.
+                // All records of a fetch have been returned. Yield to the executor, so that the next fetch can start even if the
+                // consuming task never waits.
                 context.waker().wake_by_ref();
                 return Poll::Pending;
             }
@@ -204,7 +205,7 @@ impl Core {
         if self.has_news() {
             return;
         }
-        // The caller checks again after both a notification and a timeout.
+        // Ignore whether the wait timed out; the caller checks for records again in either case.
         let _ = self.cluster.runtime().timeout_at(until, arrived).await;
     }
 }

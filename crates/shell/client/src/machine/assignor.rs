@@ -20,7 +20,7 @@ pub enum Assignor {
     CooperativeSticky,
 }
 
-/// A member as the leader sees it.
+/// A group member's subscription and owned partitions, as input for the group leader's assignor.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
     /// The member id.
@@ -39,7 +39,7 @@ pub struct Member {
 const VERSION: i16 = 3;
 
 impl Assignor {
-    /// Kafka's name of the protocol.
+    /// The assignor's protocol name in JoinGroup, such as `range`.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -69,7 +69,7 @@ impl Assignor {
         self.subscription_in(None, topics, owned, generation)
     }
 
-    /// As [`Assignor::subscription`], with the member's rack (`client.rack`, KIP-881).
+    /// Encodes a member's subscription like [`Assignor::subscription`], including its rack (`client.rack`, KIP-881).
     #[must_use]
     pub fn subscription_in(
         self,
@@ -84,7 +84,7 @@ impl Assignor {
             Assignor::Sticky => Some(sticky_data(owned, generation)),
             Assignor::CooperativeSticky => Some(generation.to_be_bytes().to_vec()),
         };
-        // Only cooperative members still own partitions while they join.
+        // Report owned partitions only for the cooperative assignor; eager members revoke all partitions before they join.
         let kept = if self == Assignor::CooperativeSticky { owned } else { &[] };
         let part = |(topic, partitions)| consumer_protocol_subscription::TopicPartition { topic, partitions };
         let message = ConsumerProtocolSubscription {
@@ -188,7 +188,7 @@ fn read_sticky_data(bytes: &[u8]) -> Option<(Vec<TopicPartition>, i32)> {
         let topic = reader.string(false);
         for _ in 0..reader.i32() {
             owned.push(at(&topic, reader.i32()));
-            // The encoded counts are untrusted, so truncated input ends both loops.
+            // Stop as soon as the input ends, because the encoded topic and partition counts are untrusted.
             if reader.error().is_some() {
                 return None;
             }
@@ -383,8 +383,8 @@ fn shortest_move_chain(
     None
 }
 
-/// Withholds partitions that another member still owns until it has revoked them. The valid owner keeps its partitions despite stale
-/// claims.
+/// For a cooperative rebalance, removes from each new assignment the partitions that another member must revoke first. Ownership reported
+/// for an older generation is ignored.
 fn give_up_first(members: &[&Member], result: &mut Shares) {
     let claims = claims(members);
     for (id, share) in result {
@@ -438,7 +438,7 @@ mod tests {
         let members = [
             member("a", &["t"], &[("t", 0), ("t", 1), ("t", 2), ("t", 3)], 4),
             member("b", &["t"], &[], -1),
-            // A claim from an older generation is ignored.
+            // Member `c` reports that it owned partition 0 in an older generation, which the assignor must ignore.
             member("c", &["t"], &[("t", 0)], 3),
         ];
         let topics = counts(&[("t", 6)]);

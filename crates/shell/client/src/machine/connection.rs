@@ -46,7 +46,7 @@ impl ConnectionMachine {
         ConnectionMachine { machine, versions: None }
     }
 
-    /// The first request, to be sent before all others.
+    /// Encodes the handshake request that must be sent before any other request on a new connection.
     ///
     /// # Errors
     /// When a client id is too long for the protocol.

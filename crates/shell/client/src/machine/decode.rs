@@ -39,10 +39,10 @@ pub struct BatchInfo {
 
 /// A buffer shared by the records decoded from it.
 pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
-    /// The reference to the buffer that each record holds.
+    /// The shared handle through which each decoded record keeps its batch's buffer alive.
     type Source: Clone + Debug;
 
-    /// The source of the records of a batch whose uncompressed records are in this buffer.
+    /// Wraps this buffer, which holds the uncompressed records of `batch`, in the shared reference that each decoded record keeps.
     fn into_source(self, batch: &BatchView<'_>) -> Self::Source;
 
     /// Stores the topic id in a source before records share it. Does nothing for source types without a topic id.
@@ -89,9 +89,9 @@ impl Buffer for Rc<Vec<u8>> {
     }
 }
 
-/// The record that consumers keep.
+/// A fetched record as the consumer buffers it: a reference into a shared record batch.
 pub(crate) type StoredRecord = RecordSpan<Arc<StoredBatch>>;
-/// The single-threaded record type, kept for compatibility with the released API.
+/// A decoded record that refers to an `Rc` buffer and so stays on one thread. This alias is kept for API compatibility.
 pub type Located = RecordSpan<Rc<Vec<u8>>>;
 /// The single-threaded batch reader, kept for compatibility with the released API.
 pub type Fetched = BatchReader<Rc<Vec<u8>>>;
@@ -132,7 +132,7 @@ pub struct BatchReader<B: Buffer> {
     aborting: BTreeSet<i64>,
     records: VecDeque<RecordSpan<B::Source>>,
     check_crcs: bool,
-    /// Zero unless the response has topic ids.
+    /// The id of the fetched topic; zero if the Fetch response has no topic ids.
     pub(crate) topic_id: Uuid,
 }
 
@@ -179,8 +179,8 @@ impl<B: Buffer> BatchReader<B> {
         self.records.front().map_or(self.position, |record| record.offset)
     }
 
-    /// The leader epoch that belongs to the position. Markers and aborted batches count: with the epoch of an earlier record, the
-    /// position would be after the end of its epoch, which means a truncation.
+    /// The leader epoch for the consumer's position, taking transaction markers and aborted batches into account. With an earlier
+    /// record's epoch, the position could be past that epoch's end offset and look like a log truncation.
     pub(crate) fn last_epoch(&self) -> Option<i32> {
         self.last_epoch
     }
@@ -234,7 +234,7 @@ impl<B: Buffer> BatchReader<B> {
         }
         let batch = match BatchView::parse(bytes) {
             Ok(batch) => batch,
-            // The broker truncated the last batch at the fetch size limit.
+            // Ignore an incomplete last batch, which the broker cut off at the fetch size limit.
             Err(BatchError::Truncated { .. }) => {
                 self.rest.start = self.rest.end;
                 return Ok(false);
@@ -431,7 +431,7 @@ mod tests {
     #[test]
     fn the_position_after_a_marker_has_the_markers_epoch() {
         let mut commit = marker(2, 1, ControlType::Commit);
-        // The partition leader epoch, which the CRC does not cover.
+        // Set the marker's partition leader epoch to 7 in place; the CRC does not cover that field.
         commit[12..16].copy_from_slice(&7_i32.to_be_bytes());
         let bytes = [batch(0, 2, Codec::None, 1), commit].concat();
         let range = 0..bytes.len();

@@ -143,7 +143,8 @@ impl Metadata {
                 self.topics.remove(&name);
                 return;
             }
-            // A topic that is being created, or that the client may not describe, has no partition data.
+            // Leave the cache unchanged on other errors: the response has no partitions for a topic that is being created or that the
+            // client may not describe.
             _ => return,
         }
         let old =

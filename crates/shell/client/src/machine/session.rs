@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use headwater_base::{ErrorCode, Uuid};
 
-/// A partition in a session.
+/// A partition's entry in a fetch session: its topic id, fetch offset and leader epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Wanted {
     /// The topic id; zero if it is unknown.
@@ -56,7 +56,8 @@ impl FetchSession {
         }
         if self.epoch != 0 {
             for (key, before) in &self.partitions {
-                // A recreated topic is removed under its old id.
+                // Remove partitions that are no longer wanted from the fetch session, and those of a recreated topic under its old topic
+                // id.
                 if wanted.get(key).is_none_or(|now| now.topic_id != before.topic_id) {
                     forgotten.push((key.clone(), before.topic_id));
                 }

@@ -24,7 +24,7 @@ impl Cluster {
         request: &R,
         deadline: Tick,
     ) -> Result<Answer> {
-        // Wait slightly longer, so that a broker that applies the same timeout can respond first.
+        // Add a margin to the request timeout, so that a broker that applies the same timeout can respond first.
         let slack = Duration::from_millis(50);
         let receiver = link.send(version, request, &[], self.request_deadline(deadline) + slack)?;
         Ok(receiver.await.map_err(|_| Error::closed())??)
@@ -41,7 +41,7 @@ impl Cluster {
         Ok(self.exchange_raw(link, version, request, deadline).await?.decode::<R>()?)
     }
 
-    /// As [`Cluster::exchange`], in the highest version that both sides know.
+    /// Sends a request with [`Cluster::exchange`] in the highest API version that the client and the broker both support.
     pub(crate) async fn ask<R: Request>(
         &self,
         link: &Link,
@@ -52,7 +52,7 @@ impl Cluster {
         self.exchange(link, version, request, deadline).await
     }
 
-    /// As [`Cluster::exchange`], with a request that depends on the broker's API versions.
+    /// Builds a request from the broker's supported API versions, and sends it with [`Cluster::exchange`].
     pub(crate) async fn ask_with<R: Request>(
         &self,
         link: &Link,

@@ -139,14 +139,13 @@ impl Cluster {
         self.inner.destinations.borrow_mut().clear();
     }
 
-    // ---- connections ----
-
     fn address_of(&self, node: NodeKey) -> Option<HostPort> {
         if node < 0 {
             return self.config().bootstrap.get((-1 - node) as usize).cloned();
         }
         let metadata = self.inner.metadata.borrow();
-        // Broker ids are never high enough to collide with coordinator keys.
+        // Try the connection key as a broker id, then as a coordinator key (`i32::MAX` minus the id). Broker ids are never high enough
+        // for the two to collide.
         let broker = metadata.broker(node).or_else(|| metadata.broker(as_coordinator(node)))?;
         Some(HostPort { host: broker.host.clone(), port: broker.port })
     }
@@ -281,7 +280,7 @@ impl Cluster {
         {
             self.rebootstrap();
         }
-        // Make REBOOTSTRAP_REQUIRED retriable, whichever node gets the retry.
+        // Report REBOOTSTRAP_REQUIRED as a disconnection, so that callers retry the request.
         match error.is(ErrorCode::RebootstrapRequired) {
             true => Err(Error::new(ErrorKind::Disconnected, error.message())),
             false => outcome,
@@ -348,7 +347,8 @@ impl Cluster {
         const CONTROLLERS: i8 = 2;
         let controllers = self.config().controllers;
         if !controllers {
-            // The Java client sends Metadata first, which is how it detects a node that is not a broker.
+            // Check that the node supports Metadata, to reject a node that is not a broker. The Java client detects that by sending
+            // Metadata first.
             link.ready().await?.pick(ApiKey::Metadata, 0, i16::MAX)?;
         }
         let lowest = if request.include_fenced_brokers { 2 } else { i16::from(controllers) };

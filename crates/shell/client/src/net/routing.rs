@@ -133,7 +133,8 @@ impl Cluster {
     async fn find_coordinator(&self, kind: i8, key: &str, deadline: Tick) -> Result<i32> {
         let link = self.any(deadline).await?;
         let make = |versions: &std::rc::Rc<headwater_link::Versions>| {
-            // Version 6 adds the share coordinator key type, which is not used here.
+            // Any newer FindCoordinator version works: version 6 only adds the share coordinator key type, which this client does not
+            // use.
             let version = versions.pick(ApiKey::FindCoordinator, i16::from(kind != GROUP), i16::MAX)?;
             let mut request = FindCoordinatorRequest::default();
             if version >= 1 {

@@ -21,7 +21,7 @@ pub(crate) enum Routing {
     Leader,
     /// Send to the partition's leader. A topic that is missing from the metadata fails immediately.
     LeaderOfExistingTopic,
-    /// This broker, whether or not it is the leader (`StaticBrokerStrategy`).
+    /// Send to the broker with this id, whether or not it leads the partitions (`StaticBrokerStrategy`).
     Broker(i32),
 }
 
@@ -38,7 +38,7 @@ impl Cluster {
         self.spread_at(Routing::Leader, name, questions, deadline, ask).await
     }
 
-    /// As [`Cluster::spread`], with a choice of routing.
+    /// Sends per-partition requests with retries like [`Cluster::spread`], to the brokers that `routing` selects.
     pub(crate) async fn spread_at<Q: Clone, T>(
         &self,
         routing: Routing,
@@ -74,7 +74,7 @@ impl Cluster {
             for (keys, outcome) in asked {
                 match outcome {
                     Ok(answers) => answers.into_iter().for_each(|(key, answer)| match answer {
-                        // The caller chose this broker, so there is no other one to retry at.
+                        // Do not retry NOT_LEADER_OR_FOLLOWER if the caller chose the broker, because no other one may be tried.
                         Err(error)
                             if matches!(routing, Routing::Broker(_))
                                 && error.is(ErrorCode::NotLeaderOrFollower) =>

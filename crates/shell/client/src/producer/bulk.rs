@@ -11,7 +11,7 @@ use crate::machine::producer::size_of;
 
 /// The result shared by records that were enqueued together. It completes their delivery when the last record's reference is dropped.
 pub(super) struct BulkCompletion {
-    /// The first error, or the position of the latest record.
+    /// The result of the bulk send so far: its first error, or else the metadata of the latest record.
     outcome: RefCell<Result<RecordMetadata>>,
     sender: Option<oneshot::Sender<Result<RecordMetadata>>>,
     unsettled: Cell<usize>,
@@ -27,7 +27,7 @@ impl BulkCompletion {
             (Ok(last), Ok((offset, timestamp))) if offset >= last.offset => {
                 (last.offset, last.timestamp) = (offset, timestamp);
             }
-            // The other records may have been written.
+            // Mark the error as possibly written, because other records that were enqueued together may have succeeded.
             (Ok(_), Err(error)) => *outcome = Err(error.with_written(true)),
             _ => {}
         }

@@ -30,7 +30,7 @@ pub(super) struct PartitionChooser {
     topics: BTreeMap<String, TopicState>,
 }
 
-/// A partition that was chosen.
+/// The partition that the producer's partitioner selected for a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PartitionChoice {
     pub(super) partition: i32,
@@ -102,7 +102,8 @@ impl PartitionChooser {
         sticky.map(|(name, _)| name.as_str())
     }
 
-    /// Sets the queue length of each reachable partition; `None` until all have been written to. The topic has `count` partitions.
+    /// Updates the weights for adaptive partitioning. `waiting` has the queue length of each reachable partition, or is `None` until all
+    /// `count` partitions of the topic have been written to.
     pub(super) fn set_loads(&mut self, topic: &str, waiting: Option<&[(i32, usize)]>, count: usize) {
         if let Some(memory) = self.topics.get_mut(topic) {
             memory.loads = waiting.and_then(|waiting| weights(waiting, count));

@@ -51,7 +51,7 @@ impl ProducerConfig {
         ProducerConfig::read(&Settings::new(given.clone()), false)
     }
 
-    /// As [`ProducerConfig::from_properties`], but rejects every configuration that Kafka rejects.
+    /// Parses Kafka properties like [`ProducerConfig::from_properties`], but rejects every configuration that Kafka rejects.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with Apache Kafka's message.
@@ -97,7 +97,7 @@ impl ProducerConfig {
     }
 }
 
-/// Brokers deduplicate only the last five batches of an idempotent producer.
+/// The most in-flight requests allowed with idempotence, because brokers deduplicate only a producer's last five batches.
 const MAX_IDEMPOTENT_IN_FLIGHT: i64 = 5;
 
 fn refuse<T>(message: impl Into<String>) -> Result<T> {

@@ -219,7 +219,7 @@ impl Producer {
         Producer { _guard: Rc::new(Guard(core.clone())), core }
     }
 
-    /// As [`Producer::new`], from Kafka properties. Warnings are logged.
+    /// Creates a producer like [`Producer::new`], from Kafka properties. Configuration warnings are logged.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with Apache Kafka's message.
@@ -247,7 +247,7 @@ impl Producer {
         self.enqueue_ref(record.borrow_with(&record.header_refs())).await
     }
 
-    /// As [`Producer::enqueue`], for a record that borrows its bytes.
+    /// Appends a record with borrowed bytes to a batch; see [`Producer::enqueue`].
     ///
     /// # Errors
     /// As [`Producer::enqueue`].

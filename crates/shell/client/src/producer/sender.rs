@@ -399,7 +399,8 @@ fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
         let outcome = match answers.remove(&(sent.topic.clone(), sent.partition)) {
             Some(answer) => outcome_of(core, sent, answer),
             None => {
-                // If the topic was recreated meanwhile, the response has a topic id that is no longer cached.
+                // Invalidate the cached leader of a partition that is missing from the response. If the topic was recreated meanwhile,
+                // the response has a topic id that is no longer cached.
                 core.cluster.lost(&Target::Leader(sent.topic.clone(), sent.partition));
                 Outcome::Lost(Error::new(ErrorKind::Disconnected, "the response does not name the partition"))
             }
@@ -453,7 +454,7 @@ fn settle(core: &Core, sent: &Sent, outcome: Outcome) {
     let place = (sent.topic.as_str(), sent.partition);
     let attempts = core.machine.borrow().attempts(place, sent.id).max(1);
     let mut wait = core.config.client.retry_backoff.after(attempts, random);
-    // After NOT_LEADER_OR_FOLLOWER, a leader is known only if the response named a newer one (KIP-951).
+    // Shorten the retry back-off if the NOT_LEADER_OR_FOLLOWER response named a new leader (KIP-951); only then is a leader still cached.
     if matches!(&outcome, Outcome::Refused { error, .. } if error.is(ErrorCode::NotLeaderOrFollower))
         && core.cluster.known_leader(&sent.topic, sent.partition).is_some()
     {

@@ -7,8 +7,8 @@
 //! | a group's offsets are added by | AddOffsetsToTxn | TxnOffsetCommit |
 //! | the epoch is bumped | after a failure | with every EndTxn |
 //!
-//! A transaction keeps the protocol with which it began. If `transaction.version` is raised while the producer runs, the producer bumps
-//! its epoch before its first transaction with the second protocol.
+//! A transaction keeps the protocol version with which it began. If `transaction.version` is raised to 2 while the producer runs, the
+//! producer bumps its epoch before its first KIP-890 transaction.
 
 use std::ops::RangeInclusive;
 

@@ -47,7 +47,7 @@ pub(super) struct TransactionState {
     needs_epoch: Cell<bool>,
     /// A transaction that was dropped is being aborted.
     pub(super) is_ending: Cell<bool>,
-    /// Notified when `is_adding` or `is_ending` is cleared.
+    /// Wakes waiting tasks when adding partitions (`is_adding`) or aborting a dropped transaction (`is_ending`) has finished.
     pub(super) changed: Notify,
 }
 
@@ -238,19 +238,19 @@ impl Core {
         }
     }
 
-    /// Commits the transaction, if the coordinator may know of it.
+    /// Commits the transaction with EndTxn. Does nothing if the transaction never began at the coordinator.
     #[boxed]
     pub(super) async fn commit_transaction(&self) -> Result<()> {
         let state = self.transaction()?;
         if !state.has_begun.get() {
             return Ok(());
         }
-        // If the commit fails or its future is dropped, this flag stays set, so the producer gets a new epoch.
+        // Set `needs_epoch` before sending EndTxn, so that the producer gets a new epoch if the commit fails or its future is dropped.
         state.needs_epoch.set(true);
         let next = self.send_end(true).await.map_err(|error| match error.code() {
-            // The coordinator has aborted the transaction after its timeout.
+            // INVALID_TXN_STATE on a commit means that the coordinator has aborted the transaction after its timeout.
             Some(ErrorCode::InvalidTxnState) => state.refused(error),
-            // Any of the attempts may have been written, whatever the last one returned.
+            // Report the commit's outcome as unknown, because any EndTxn attempt may have succeeded, whatever the last one returned.
             _ if error.retriable() || error.kind() == ErrorKind::Timeout => error.with_written(true),
             _ => error,
         })?;
@@ -264,7 +264,7 @@ impl Core {
         let state = self.transaction()?;
         let error = Error::new(ErrorKind::Closed, "Failing batch since transaction was aborted");
         let given_up = self.machine.borrow_mut().fail_all(&error);
-        // The sequence numbers are uncertain after failed batches.
+        // Require a new producer epoch after failed batches, because the sequence numbers are then uncertain.
         if !given_up.is_empty() || state.check().is_err() {
             state.needs_epoch.set(true);
         }
@@ -285,8 +285,9 @@ impl Core {
 
     /// Leaves no transaction open at the coordinator, and gets a new epoch if the producer needs one. Can be repeated after any failure.
     ///
-    /// InitProducerId is the last resort, because it can fence the producer that sends it: the coordinator aborts an open transaction
-    /// in a new epoch, and it forgets the previous epoch when it restarts or moves. A repeated EndTxn is recognized from the log.
+    /// Prefers EndTxn, whose retries the coordinator recognizes from its log. InitProducerId is the last resort, because it can fence
+    /// this producer: the coordinator aborts an open transaction in a new epoch, and forgets the previous epoch when it restarts or
+    /// moves.
     async fn abort_at_coordinator(&self) -> Result<()> {
         let state = self.transaction()?;
         let needed_epoch = state.needs_epoch.replace(true);
@@ -296,7 +297,8 @@ impl Core {
             false => self.send_end(false).await,
         };
         let outcome = match aborted {
-            // A commit whose response was lost has taken effect. Repeating it only returns the next epoch.
+            // If the abort gets INVALID_TXN_STATE, an earlier commit took effect but its response was lost. Repeat that commit, which
+            // only returns the next epoch.
             Err(error) if error.is(ErrorCode::InvalidTxnState) && !is_first => self.send_end(true).await,
             outcome => outcome,
         };
@@ -306,9 +308,9 @@ impl Core {
                 return Ok(());
             }
             Ok(_) => {}
-            // The transactional id has expired.
+            // The transactional id has expired, so continue with InitProducerId.
             Err(error) if error.is(ErrorCode::InvalidProducerIdMapping) => {}
-            // No transaction is open in this epoch. InitProducerId shows whether the producer is fenced.
+            // No transaction is open in this epoch. Continue with InitProducerId, which shows whether the producer is fenced.
             Err(error) if is_first && (error.is(ErrorCode::InvalidTxnState) || error.is_fenced()) => {}
             Err(error) => return Err(error),
         }
@@ -325,7 +327,7 @@ impl Core {
         let is_added = |it: &Ready| state.added.borrow().contains(&(it.topic.clone(), it.partition));
         let (added, new): (Vec<Ready>, Vec<Ready>) = ready.into_iter().partition(is_added);
         if !new.is_empty() && !state.is_adding.replace(true) {
-            // The request may take effect even if no response arrives.
+            // Mark the transaction as begun before sending AddPartitionsToTxn, which may take effect even if no response arrives.
             state.has_begun.set(true);
             let core = Rc::clone(self);
             self.cluster.runtime().spawn_detached("producer-partitions", async move {
@@ -367,7 +369,7 @@ impl Core {
         let deadline = self.cluster.after_ms(self.config.limits.delivery_timeout_ms);
         self.ask_coordinator(&target, &request, 0..=ADD_PARTITIONS, deadline, |answer| {
             let results = answer.results_by_topic_v3_and_below.iter().flat_map(|it| &it.results_by_partition);
-            // OPERATION_NOT_ATTEMPTED only means that another partition failed.
+            // Skip OPERATION_NOT_ATTEMPTED to find the real error; it only means that another partition failed.
             let codes = results.map(|it| it.partition_error_code);
             codes.filter(|code| *code != ErrorCode::OperationNotAttempted.code()).try_for_each(check)
         })

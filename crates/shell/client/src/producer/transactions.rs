@@ -71,7 +71,7 @@ impl TransactionalProducer {
         Ok(Self { producer })
     }
 
-    /// Begins a transaction. Waits for the end of one that was dropped.
+    /// Begins a transaction. If the previous one was dropped, first waits for its abort to complete.
     ///
     /// # Errors
     /// A fenced producer ([`Error::is_fenced`]) is no longer usable. After other errors the call may be retried.
@@ -92,7 +92,7 @@ impl TransactionalProducer {
     }
 }
 
-/// A transaction that is open. See the module.
+/// An open transaction. It borrows its producer, and is aborted if it is dropped without a commit.
 #[must_use = "a transaction that is dropped is aborted"]
 pub struct Transaction<'p> {
     producer: &'p mut Producer,
@@ -100,7 +100,8 @@ pub struct Transaction<'p> {
 }
 
 impl Transaction<'_> {
-    /// As [`Producer::send`]. The record is visible to `read_committed` consumers after the commit.
+    /// Sends a record in the transaction and waits for its acknowledgement, like [`Producer::send`]. The record is visible to
+    /// `read_committed` consumers after the commit.
     ///
     /// # Errors
     /// As [`Producer::send`]. The transaction can then only be aborted.
@@ -108,7 +109,8 @@ impl Transaction<'_> {
         self.enqueue(record).await?.await
     }
 
-    /// As [`Producer::enqueue`]. The [`Delivery`] may be dropped: `commit` waits for all records.
+    /// Appends a record to a batch of the transaction, like [`Producer::enqueue`]. The [`Delivery`] may be dropped: `commit` waits for
+    /// all records.
     ///
     /// # Errors
     /// As [`Producer::enqueue`], or the error of an earlier record.
@@ -116,7 +118,7 @@ impl Transaction<'_> {
         self.place(self.producer.enqueue(record)).await
     }
 
-    /// As [`Transaction::enqueue`], for a record that borrows its bytes.
+    /// Appends a record with borrowed bytes to a batch of the transaction; see [`Transaction::enqueue`].
     ///
     /// # Errors
     /// As [`Transaction::enqueue`].
@@ -124,7 +126,7 @@ impl Transaction<'_> {
         self.place(self.producer.enqueue_ref(record)).await
     }
 
-    /// As [`Producer::enqueue_all`].
+    /// Enqueues several records for one partition in the transaction, with a single delivery result; see [`Producer::enqueue_all`].
     ///
     /// # Errors
     /// As [`Producer::enqueue_all`], or the error of an earlier record.
@@ -132,7 +134,7 @@ impl Transaction<'_> {
         self.place(self.producer.enqueue_all(records)).await
     }
 
-    /// As [`Producer::partitions_for`].
+    /// Returns the partitions of a topic; see [`Producer::partitions_for`].
     ///
     /// # Errors
     /// As [`Producer::partitions_for`].
@@ -148,7 +150,7 @@ impl Transaction<'_> {
         self.place(self.producer.send_ref_with(record, callback)).await
     }
 
-    /// As [`Producer::send_with`].
+    /// Enqueues a record in the transaction and passes its result to a callback; see [`Producer::send_with`].
     ///
     /// # Errors
     /// As [`Transaction::enqueue`]; the callback is then not called.
@@ -160,7 +162,8 @@ impl Transaction<'_> {
         self.place(self.producer.send_with(record, callback)).await
     }
 
-    /// A record that is refused before it is in a batch fails the transaction too. Otherwise a commit would leave it out.
+    /// Runs an enqueue operation, and fails the transaction if the record is rejected before it reaches a batch. A commit would otherwise
+    /// silently omit the record.
     async fn place<T>(&self, placing: impl Future<Output = Result<T>>) -> Result<T> {
         let state = self.producer.core.transaction()?;
         state.check()?;
@@ -271,7 +274,7 @@ impl Drop for Transaction<'_> {
         if self.is_over {
             return;
         }
-        // The cloned handle keeps the connections open until the abort has finished.
+        // Clone the producer handle, to keep its connections open until the background abort has finished.
         let producer = self.producer.clone();
         let Ok(state) = producer.core.transaction() else { return };
         state.is_ending.set(true);

@@ -39,7 +39,7 @@ pub(super) async fn run(core: Rc<Core>) {
         match deadline_ms {
             Some(at_ms) if at_ms <= now_ms => {
                 drop(woken);
-                // Closing does not wait for a coordinator that cannot be reached.
+                // Cancel the heartbeat when the consumer closes, so that an unreachable coordinator does not delay the close.
                 select2(heartbeat(&core, &mut failures), closing(&core)).await;
             }
             Some(at_ms) => {

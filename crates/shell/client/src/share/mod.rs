@@ -69,7 +69,7 @@ struct Core {
     member: RefCell<ShareMember>,
     state: RefCell<State>,
     last_poll: Cell<Tick>,
-    /// A response, an assignment or an error has arrived.
+    /// Notified when a broker response, a new assignment or an error arrives.
     changed: Notify,
     /// Wakes the membership task.
     wake_membership: Notify,
@@ -112,7 +112,7 @@ impl ShareConsumer {
         Self { core }
     }
 
-    /// As [`ShareConsumer::new`], from Kafka's settings. Warnings are logged.
+    /// Creates a share consumer like [`ShareConsumer::new`], from Kafka properties. Configuration warnings are logged.
     ///
     /// # Errors
     /// As [`ShareConsumerConfig::from_properties`].
@@ -289,7 +289,7 @@ impl Core {
         self.queue(|slot| slot.take_mark(accept_unmarked), receiver);
     }
 
-    /// Queues an acknowledgement for each record of the last poll that `kind_of` gives a type.
+    /// Queues acknowledgements for the records of the last poll. `kind_of` returns each record's acknowledge type, or `None` to skip it.
     fn queue(
         &self,
         kind_of: impl Fn(&Slot) -> Option<i8>,

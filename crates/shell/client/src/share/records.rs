@@ -12,7 +12,7 @@ use crate::consumer::SharedRecord;
 use crate::error::{Result, check};
 use crate::machine::share::kind;
 
-/// Values of [`Slot::mark`] other than the acknowledge types.
+/// The value of [`Slot::mark`] for a record that the application has not acknowledged. It is distinct from all acknowledge types.
 const UNMARKED: i8 = -1;
 const SENT: i8 = -2;
 
@@ -54,7 +54,7 @@ pub(super) struct Acquired {
     pub generation: u64,
     pub lock_duration: Duration,
     pub slots: Vec<Slot>,
-    /// Each partition with its part of `slots`.
+    /// Each fetched partition, with the index range of its records in `slots`.
     pub partitions: Vec<(TopicIdPartition, Range<usize>)>,
     /// Whether the application has received the records. Until then they are never accepted implicitly.
     pub is_received: AtomicBool,
@@ -164,12 +164,12 @@ impl ShareRecord {
         self.slot().set_mark(kind::ACCEPT);
     }
 
-    /// The record is to be delivered again, unless it has reached the group's delivery limit.
+    /// Releases the record for redelivery, unless it has reached the group's delivery limit.
     pub fn release(&self) {
         self.slot().set_mark(kind::RELEASE);
     }
 
-    /// The record cannot be processed. It goes to the group's dead-letter topic, if there is one.
+    /// Rejects the record as unprocessable. It goes to the group's dead-letter topic, if there is one.
     pub fn reject(&self) {
         self.slot().set_mark(kind::REJECT);
     }

@@ -29,11 +29,11 @@ use crate::machine::share::{Acknowledgements, Run, SessionRequest, ShareSession,
 /// The first version of ShareFetch and ShareAcknowledge with lock renewal and `record_limit`.
 const WITH_RENEWAL: i16 = 2;
 
-/// Gets the result of acknowledgements.
+/// Where the broker's result for a set of acknowledgements is stored.
 pub(super) enum Receiver {
-    /// Stores the result in these slots of a poll's records.
+    /// Stores the acknowledgement result with the polled records at these indexes.
     Records(Arc<Acquired>, Vec<usize>),
-    /// Stores the error code of a failed renewal.
+    /// The acknowledgement renews acquisition locks. If it fails, its error code is stored in this cell.
     Renewal(Rc<Cell<ErrorCode>>),
 }
 
@@ -69,13 +69,14 @@ pub(super) struct Node {
 struct Outcome {
     acknowledge_results: BTreeMap<TopicIdPartition, ErrorCode>,
     acquired: Acquired,
-    /// Acquired offsets that the application does not get.
+    /// Acknowledgements for offsets that were acquired but are not delivered to the application.
     skipped: Vec<Acknowledgements<Receiver>>,
     has_fetch_error: bool,
 }
 
 impl Core {
-    /// Starts a request to each idle broker that has something to do. With `fetch` that includes fetching the assigned partitions.
+    /// Starts the next share session request on each broker that has work pending and no request in flight. If `fetch` is true, the
+    /// requests also fetch the assigned partitions.
     pub(super) fn send_requests(self: &Rc<Self>, fetch: bool) {
         let mut wanted = if fetch { self.assignment_by_leader() } else { BTreeMap::new() };
         let (now, state) = (self.cluster.now(), &mut *self.state.borrow_mut());
@@ -184,7 +185,7 @@ impl Core {
                 .collect(),
         };
         let mut outcome = Outcome::default();
-        // The request is sent empty, so that the session and its locks survive.
+        // If the broker does not support lock renewal, send an empty request instead, so that the share session and its locks survive.
         if session.is_renewal && version < WITH_RENEWAL {
             (request.is_renew_ack, request.topics) = (false, Vec::new());
             outcome
@@ -274,7 +275,7 @@ impl Core {
                     .acknowledge_results
                     .insert(partition, ErrorCode::from_code(data.acknowledge_error_code));
                 outcome.has_fetch_error |= data.error_code != 0;
-                // If the topic id has no known name, the topic was deleted meanwhile.
+                // Skip the records of a topic id without a known name, because that topic was deleted meanwhile.
                 match &name {
                     Some(name) if data.error_code != 0 => self.partition_failed(name, &data),
                     Some(name) => {

@@ -88,7 +88,7 @@ impl BaseConfig {
     }
 }
 
-/// Clients that belong to the calling thread's runtime. `overrides` take precedence over the common properties.
+/// Constructors for single-threaded clients on the caller's runtime. `overrides` take precedence over the common properties.
 impl BaseConfig {
     fn settings(&self, role: Role, overrides: &Properties) -> Settings {
         let mut settings = self.options.settings.for_role(role);

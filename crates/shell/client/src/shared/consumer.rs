@@ -146,8 +146,8 @@ impl SharedConsumer {
         self.with("subscribe", async move |consumer| consumer.subscribe(&topics)).await
     }
 
-    /// As [`SharedConsumer::subscribe`], for the topics whose whole names match a regular expression, also those that are
-    /// made later.
+    /// Subscribes like [`SharedConsumer::subscribe`] to all topics whose whole names match a regular expression, including those created
+    /// later.
     ///
     /// # Errors
     /// As [`SharedConsumer::subscribe`], and [`crate::ErrorKind::Config`] for an invalid expression.
@@ -220,7 +220,7 @@ impl SharedConsumer {
         }
     }
 
-    /// As [`SharedConsumer::next_event`], but after `timeout` it returns an empty batch.
+    /// Waits for records or a rebalance event like [`SharedConsumer::next_event`], but returns an empty batch after `timeout`.
     ///
     /// # Errors
     /// As [`SharedConsumer::poll`].

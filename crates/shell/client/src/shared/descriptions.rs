@@ -111,7 +111,7 @@ pub(super) fn of_cluster(response: DescribeClusterResponse) -> ClusterDescriptio
     }
 }
 
-/// `ConfigSource.DEFAULT_CONFIG`.
+/// The `config_source` that DescribeConfigs reports for a setting that has its default value (`ConfigSource.DEFAULT_CONFIG`).
 const DEFAULT_CONFIG: i8 = 5;
 
 pub(super) fn of_config(entry: DescribeConfigsResourceResult) -> ConfigEntry {

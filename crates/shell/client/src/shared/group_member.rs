@@ -1,5 +1,5 @@
-//! Membership in a group with its own protocol type. The handle and a task on the client thread share one machine: the handle
-//! takes its events, the task sends its requests.
+//! Membership in a group with a custom protocol type. One state machine is shared by the application's handle, which receives its events,
+//! and a background task on the client thread, which sends its requests.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -28,7 +28,8 @@ const REBALANCE_TIMEOUT: Definition = int("rebalance.timeout.ms", is("60000")).a
 /// The timeout for leaving the group.
 const LEAVE_MS: u64 = 5_000;
 
-/// Settings of a [`GroupMember`]. `set` accepts admin client settings, and the three that have a method here.
+/// Settings of a [`GroupMember`]. `set` accepts admin client settings, `session.timeout.ms`, `heartbeat.interval.ms` and
+/// `rebalance.timeout.ms`.
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the member"]
 pub struct GroupMemberBuilder {
@@ -111,7 +112,7 @@ impl GroupMemberBuilder {
         let (report_left, left) = oneshot::channel();
         let driven = Arc::clone(&shared);
         thread.begin(move |runtime| async move {
-            // The send fails if the member's handle was dropped, which is harmless.
+            // Ignore a failure to send the result of leaving the group, which only means that the member's handle was dropped.
             let _ = report_left.send(drive(&runtime, config, &driven, timeouts, stopped).await);
         })?;
         Ok(GroupMember { shared, stop, left: Some(left), _thread: thread })

@@ -28,7 +28,7 @@
 //! For services there are [`BaseConfig`] (one configuration for the clients of many users), [`TopicLog`] (a compacted topic as a
 //! table), [`GroupMember`] (a group with its own protocol) and [`SharedConsumer::next_event`] (rebalances that can wait).
 //!
-//! [`ClientThread::run`] runs any other code of this crate on such a thread and brings the result back.
+//! For operations that the shared handles lack, [`ClientThread::run`] runs a closure on the client thread and returns its result.
 
 mod admin;
 mod base_config;
@@ -146,7 +146,7 @@ impl ClientThread {
         let job: Job = Box::new(move |runtime| {
             let work = work(runtime.clone());
             runtime.spawn_detached("client-thread", async move {
-                // The caller may have dropped its future.
+                // Ignore a failure to send the result: the caller may have dropped its future.
                 let _ = sender.send(work.await);
             });
         });

@@ -129,7 +129,7 @@ impl DeliverySender {
         let refused = Rc::clone(&settled);
         let tell = |waiting: &Cell<Option<oneshot::Sender<_>>>, outcome| {
             if let Some(waiting) = waiting.take() {
-                // The caller may have dropped the delivery.
+                // Ignore a failure to send the record's result: the caller may have dropped its delivery future.
                 let _ = waiting.send(outcome);
             }
         };
@@ -199,7 +199,7 @@ impl SharedProducer {
         ProducerBuilder { options: Options::new(bootstrap_servers) }
     }
 
-    /// A producer on this thread.
+    /// Creates a producer that runs on the given client thread.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the thread has ended.
@@ -210,7 +210,7 @@ impl SharedProducer {
         Ok(SharedProducer { inner: Arc::new(inner) })
     }
 
-    /// As [`SharedProducer::new`], from Kafka properties. Warnings are logged.
+    /// Creates a shared producer like [`SharedProducer::new`], from Kafka properties. Configuration warnings are logged.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] with Apache Kafka's message; otherwise as [`SharedProducer::new`].
@@ -240,8 +240,8 @@ impl SharedProducer {
         Ok(delivery)
     }
 
-    /// As [`SharedProducer::enqueue`], for a record that borrows its bytes. They are copied into one buffer for the way to the
-    /// client's thread.
+    /// Enqueues a record with borrowed bytes, like [`SharedProducer::enqueue`]. The bytes are copied into one buffer and passed to the
+    /// client thread.
     ///
     /// # Errors
     /// As [`SharedProducer::enqueue`].
@@ -336,7 +336,8 @@ impl SharedProducer {
     async fn lane(&self, topic: &str) -> Result<mpsc::Sender<Item>> {
         let (lane, new) = self.lane_and_items(topic);
         if let Some(items) = new {
-            // Other tasks may already be adding to the queue. The guard removes it if this future is dropped now.
+            // Remove the new topic queue if this future is dropped before the client thread receives it, because other tasks may already
+            // be adding records to it.
             let guard = QueueGuard { producer: self, topic, armed: Cell::new(true) };
             self.inner.commands.send(Command::Lane(items)).await.map_err(|_| Error::closed())?;
             guard.armed.set(false);

@@ -111,7 +111,7 @@ impl ConsumerRecords {
     }
 }
 
-/// Copies the records.
+/// Converts a borrowed batch into owned records by copying them.
 impl From<Batch> for ConsumerRecords {
     fn from(batch: Batch) -> ConsumerRecords {
         ConsumerRecords::copy_of(batch)

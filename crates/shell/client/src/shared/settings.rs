@@ -4,7 +4,7 @@ use super::ClientThread;
 use crate::config::{Role, Settings, properties};
 use crate::error::Result;
 
-/// The state of every builder.
+/// The settings and the optional client thread that every client builder collects.
 #[derive(Clone, Debug)]
 pub(super) struct Options {
     pub(super) settings: Settings,
@@ -19,7 +19,7 @@ impl Options {
         }
     }
 
-    /// These options without the properties that only other roles have.
+    /// A copy of these options without the properties that apply only to other client types.
     pub(super) fn for_role(&self, role: Role) -> Options {
         Options { settings: self.settings.for_role(role), thread: self.thread.clone() }
     }

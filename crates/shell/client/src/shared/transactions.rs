@@ -82,7 +82,7 @@ impl ProducerBuilder {
             let producer = TransactionalProducer::from_settings(&runtime, builder.options.settings).await;
             match producer {
                 Ok(producer) => {
-                    // If the caller has dropped its future, no transaction begins and the producer closes.
+                    // Ignore a failed send: if the caller has dropped its future, no transaction begins and the producer closes.
                     let _ = made.send(Ok(()));
                     serve(producer, waiting).await;
                 }
@@ -110,7 +110,7 @@ impl SharedTransactionalProducer {
     /// Closes the connections.
     pub async fn close(self) {
         drop(self.begins);
-        // No value is ever sent. The channel closes when the task ends.
+        // Wait for the producer task to end, which closes this channel without sending a value.
         let _ = self.closed.await;
     }
 }
@@ -148,7 +148,7 @@ impl SharedTransaction<'_> {
         Ok(delivery)
     }
 
-    /// As [`SharedTransaction::enqueue`], for a record that borrows its bytes.
+    /// Enqueues a record with borrowed bytes in the transaction; see [`SharedTransaction::enqueue`].
     ///
     /// # Errors
     /// As [`SharedTransaction::enqueue`].
@@ -161,7 +161,8 @@ impl SharedTransaction<'_> {
         Ok(delivery)
     }
 
-    /// As [`Transaction::send_offsets`], with [`super::SharedConsumer::group_metadata`] and [`super::SharedConsumer::positions`].
+    /// Commits a consumer's offsets with the transaction, like [`Transaction::send_offsets`]. The arguments come from
+    /// [`super::SharedConsumer::group_metadata`] and [`super::SharedConsumer::positions`].
     ///
     /// # Errors
     /// As [`Transaction::send_offsets`]. The transaction can then only be aborted.
@@ -170,7 +171,8 @@ impl SharedTransaction<'_> {
         self.step(|done| Step::Offsets(group, offsets, done)).await
     }
 
-    /// As [`Transaction::commit`]. The commit may continue after the future is dropped.
+    /// Waits until all records are written and commits the transaction, like [`Transaction::commit`]. The commit may continue after the
+    /// future is dropped.
     ///
     /// # Errors
     /// As [`Transaction::commit`].
@@ -197,7 +199,8 @@ impl SharedTransaction<'_> {
 async fn serve(mut producer: TransactionalProducer, mut begins: mpsc::Receiver<Begin>) {
     while let Some(Begin { steps, begun }) = begins.recv().await {
         match producer.begin().await {
-            // If the caller has dropped its future, `steps` is closed and the transaction is aborted.
+            // Run the transaction's operations. If the caller has dropped its future, their channel is closed and the transaction is
+            // aborted.
             Ok(transaction) => {
                 let _ = begun.send(Ok(()));
                 take_steps(transaction, steps).await;

@@ -21,8 +21,8 @@ struct State {
     results: u64,
 }
 
-/// A permit for one poll. A poll marks all earlier results as processed, so only a caller that has found the buffer empty gets a
-/// permit. The permit of a cancelled call expires with the next poll result.
+/// Permission to poll the underlying consumer once. A poll marks all earlier records as processed, so a permit is issued only when no
+/// unread records are buffered. A cancelled call's permit expires when the next poll result arrives.
 #[derive(Clone, Copy)]
 pub(super) struct PollPermit(u64);
 
@@ -31,7 +31,7 @@ impl Unread {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A permit to poll, if the buffer is empty.
+    /// Returns a permit to poll the consumer again; `None` while the application has not taken the earlier results.
     pub(super) fn permit(&self) -> Option<PollPermit> {
         let state = self.lock();
         (state.records.is_empty() && state.other.is_none()).then_some(PollPermit(state.results))
@@ -78,7 +78,7 @@ impl Unread {
         std::mem::take(&mut self.lock().records).first_offsets().collect()
     }
 
-    /// Forgets an event of a membership that has ended.
+    /// Discards an unread rebalance event after the group membership has ended. An unread error is kept.
     pub(super) fn discard_event(&self) {
         self.lock().other.take_if(|other| other.is_ok());
     }

@@ -44,7 +44,7 @@ impl Group {
         let mut names: Vec<String> = self.topics.keys().cloned().collect();
         names.retain(|_| self.same || rng.below(3) > 0);
         if rng.below(8) == 0 && !self.same {
-            // A topic that does not exist.
+            // Occasionally subscribe to a topic that does not exist.
             names.push("zz".to_owned());
         }
         if names.is_empty() {
@@ -255,7 +255,7 @@ fn reference_assigns_the_same() {
         let cost = |lines: &[&str]| (unevenness(lines), usize::MAX - kept(group, lines));
         let (our_cost, their_cost) = (cost(&ours), cost(&theirs));
         if group.assignor == Assignor::CooperativeSticky {
-            // Partitions that move are not assigned in this round, so the costs are not comparable.
+            // Skip the cost comparison for the cooperative assignor, which leaves moving partitions unassigned in this round.
             cooperative += 1;
             continue;
         }
@@ -266,7 +266,8 @@ fn reference_assigns_the_same() {
         better += usize::from(our_cost < their_cost);
     }
     assert!(theirs.next().is_none());
-    // With differing subscriptions, neither implementation guarantees the fewest moves.
+    // Tolerate a few cases with more moves than Kafka's assignor: with differing subscriptions, neither implementation guarantees the
+    // fewest.
     let counts =
         format!("{equal} equal, {cooperative} cooperative, {better} better, {more_moves} with more moves");
     assert!(equal > 2_500 && better > more_moves && more_moves < 20 && cooperative < 400, "{counts}");

@@ -59,14 +59,14 @@ fn a_removed_member_cannot_commit() {
             assert!(told.message().contains("the consumer is not part of an active group"), "{told}");
         }
         assert_eq!(world.broker.borrow().committed[&("g".to_owned(), "t".to_owned(), 0)], 90);
-        // With partitions assigned by hand there is no membership to lose.
+        // After a manual assignment the commit succeeds, because it needs no group membership.
         slow.assign(vec![at("t", 0)]);
         slow.commit_offsets([(at("t", 0), 3.into())].into()).await.expect("committed");
         assert_eq!(world.broker.borrow().committed[&("g".to_owned(), "t".to_owned(), 0)], 3);
     });
 }
 
-/// The highest versions of some releases of Kafka, in the order of [`OLDER`].
+/// For several Kafka releases, the highest supported version of each API in [`OLDER`].
 const RELEASES: [(&str, [i16; 13]); 4] = [
     ("2.1", [7, 10, 4, 7, 6, 5, 2, 3, 2, 2, 2, 2, 1]),
     ("2.4", [8, 11, 5, 9, 8, 6, 3, 6, 4, 4, 4, 3, 2]),
@@ -238,7 +238,7 @@ fn a_connection_with_a_request_in_flight_runs_no_idle_checks() {
             consumer.poll(Duration::from_secs(10)).await.expect("nothing");
         })
     };
-    // Each fetch takes twenty times the short idle timeout.
+    // An idle connection timeout of a twentieth of a fetch's duration must not cause many more wake-ups than a long one.
     let (short, long) = (events("1"), events("540000"));
     assert!(short < long * 3 / 2, "{short} events, and {long} with another limit");
 }

@@ -82,7 +82,7 @@ impl TransactionCoordinator {
         self.finish(End::TimedOut);
         self.raise_epoch();
         if self.level < 2 {
-            // The producer cannot recover with its previous epoch.
+            // Before transaction protocol v2, forget the previous epoch, so that a timed-out producer cannot recover with it.
             self.last_epoch = None;
         }
     }
@@ -97,7 +97,7 @@ impl TransactionCoordinator {
             return InitProducerIdResponse { error_code, ..Default::default() };
         }
         if self.is_open {
-            // The abort bumps the epoch, and the client has to retry.
+            // Abort the open transaction and bump the epoch; the client then has to retry InitProducerId.
             self.finish(End::Aborted);
             self.raise_epoch();
             if self.level < 2 {
@@ -110,7 +110,7 @@ impl TransactionCoordinator {
             self.raise_epoch();
         }
         if request.producer_id < 0 {
-            // The previous producer is fenced.
+            // For a new producer instance, forget the previous epoch, which fences the old instance.
             self.last_epoch = None;
         }
         self.has_just_ended = false;
@@ -203,7 +203,7 @@ impl TransactionCoordinator {
         if request.producer_epoch != self.epoch {
             return refused(ErrorCode::ProducerFenced);
         }
-        // Transaction protocol v2 accepts an abort in every state.
+        // Reject EndTxn without an open transaction, except an abort in transaction protocol v2, which is valid in every state.
         if !self.is_open && (request.committed || !second) {
             return refused(ErrorCode::InvalidTxnState);
         }

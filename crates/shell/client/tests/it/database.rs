@@ -1,4 +1,4 @@
-//! The example that keeps its result in a database is crashed between any two of its steps.
+//! Crash tests for the example consumer that stores its results in a database, with a crash between every two of its steps.
 
 use headwater_client::config::properties;
 use headwater_client::{Producer, Record};
@@ -63,7 +63,7 @@ fn sums_in_a_database_are_right_after_a_crash_at_any_step() {
             assert_eq!(output.status.code(), Some(99), "{}", String::from_utf8_lossy(&output.stderr));
             crashes += 1;
         }
-        // A transaction has ten orders: one crash point after the poll, two per order, and one after the commit.
+        // Expect at least 22 crashes for a transaction of ten orders: one after the poll, two per order, and one after the commit.
         assert!(crashes >= 22, "{crashes} crashes");
     });
 }

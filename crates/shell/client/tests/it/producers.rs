@@ -40,7 +40,7 @@ fn an_expired_record_reports_why_it_was_not_sent() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         let soon = [("delivery.timeout.ms", "3000"), ("request.timeout.ms", "1000"), ("linger.ms", "0")];
-        // The producer never gets a producer id.
+        // Fail every InitProducerId request; the record's expiry error must then have that failure as its cause.
         for _ in 0..100 {
             world.broker.borrow_mut().refuse(ApiKey::InitProducerId, ErrorCode::CoordinatorLoadInProgress);
         }
@@ -48,7 +48,7 @@ fn an_expired_record_reports_why_it_was_not_sent() {
         assert!(error.message().starts_with("Expiring 1 record(s) for t-0"), "{error}");
         let cause = error.source().expect("a cause").to_string();
         assert_eq!(cause, ErrorCode::CoordinatorLoadInProgress.message());
-        // The broker rejects every attempt to send the batch.
+        // Fail every Produce request, so that the batch expires while it is being retried.
         world.broker.borrow_mut().refusals.clear();
         for _ in 0..100 {
             world.broker.borrow_mut().refuse(ApiKey::Produce, ErrorCode::NotEnoughReplicas);
@@ -70,7 +70,7 @@ fn a_producer_does_not_spin_while_it_waits_for_its_id() {
         let producer = producer(&world, &[("delivery.timeout.ms", "60000"), ("request.timeout.ms", "1000")]);
         producer.send(Record::new("t", "v")).await.expect_err("expired");
     });
-    // The producer retries about once a second.
+    // The producer must retry only about once a second; a busy loop would cause far more simulation events.
     assert!(events < 5_000, "{events} events in a minute");
 }
 

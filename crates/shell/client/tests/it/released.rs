@@ -7,7 +7,7 @@ use headwater_runtime::{ListenOptions, RealConfig, RealGround, Runtime};
 
 use crate::mock::{self, Shared};
 
-/// Normalizes a program's output to sorted lines with their counts. Record positions become `PLACE`.
+/// Normalizes a program's output for comparison: sorts the lines, counts duplicates, and replaces record positions with the text `PLACE`.
 fn said(output: &str, topic: &str) -> String {
     let mut lines: Vec<String> = output.lines().map(|line| without_places(line, topic)).collect();
     lines.sort();

@@ -1,4 +1,4 @@
-//! Handles for tasks on other threads, against a broker in memory.
+//! Tests of the thread-safe client handles against an in-memory broker.
 
 use std::future::Future;
 use std::time::Duration;
@@ -164,7 +164,7 @@ fn a_full_queue_returns_the_record() {
         let thread = ClientThread::on(&world.runtime);
         let producer = SharedProducer::builder(&world.bootstrap).thread(&thread).build().unwrap();
         let mut deliveries = Vec::new();
-        // The queue is not drained until this task yields.
+        // Fill the producer's queue, which is not drained until this task yields.
         let refused = loop {
             match producer.try_enqueue(Record::new("t", deliveries.len().to_string())) {
                 Ok(delivery) => deliveries.push(delivery),

@@ -15,7 +15,7 @@ use headwater_protocol::ApiKey;
 use crate::coordinator::End::{self, Aborted, Committed, TimedOut};
 use crate::mock::{World, play};
 
-/// Long enough for idle connections to close, so that new ones report the current features.
+/// A pause long enough for idle connections to close, so that new ones report the current feature levels.
 const IDLE: Duration = Duration::from_secs(5);
 
 async fn producer(world: &World) -> TransactionalProducer {
@@ -101,7 +101,8 @@ fn a_running_producer_detects_a_change_of_transaction_version() {
         let mut producer = producer(&world).await;
         write_and_commit(&world, &mut producer).await;
         world.broker.borrow_mut().coordinator.level = 2;
-        // The producer has not reconnected, so it still has the old feature level.
+        // The next transaction still uses the old protocol, because the producer learns the new `transaction.version` only when it
+        // reconnects.
         write_and_commit(&world, &mut producer).await;
         assert_eq!(versions(&world, ApiKey::EndTxn), [4]);
         world.runtime.sleep(IDLE).await;
@@ -122,7 +123,7 @@ fn a_timed_out_transaction_fails_and_its_producer_continues() {
         let mut producer = producer(&world).await;
         let record = || Record::new("t", "v").with_partition(0);
 
-        // The producer detects the timeout when it writes the next record.
+        // A transaction that the coordinator has timed out must fail on the next send.
         let transaction = producer.begin().await.unwrap();
         transaction.send(record()).await.unwrap();
         world.broker.borrow_mut().coordinator.time_out();
@@ -131,7 +132,7 @@ fn a_timed_out_transaction_fails_and_its_producer_continues() {
         assert_eq!(refused.source().unwrap().to_string(), ErrorCode::InvalidProducerEpoch.message());
         transaction.abort().await.unwrap();
 
-        // The producer detects the timeout when it commits.
+        // A transaction that the coordinator has timed out must fail on commit.
         let transaction = producer.begin().await.unwrap();
         transaction.send(record()).await.unwrap();
         world.broker.borrow_mut().coordinator.time_out();
@@ -187,7 +188,7 @@ fn a_transaction_that_a_lost_response_left_open_is_aborted_before_the_next_epoch
         let transaction = producer.begin().await.unwrap();
         world.broker.borrow_mut().coordinator.loses_responses = true;
         transaction.send(Record::new("t", "v").with_partition(0)).await.unwrap_err();
-        // AddPartitionsToTxn is retried a little longer than the batch waits.
+        // Wait for the AddPartitionsToTxn retries to end, which continue a little after the batch has expired.
         world.runtime.sleep(Duration::from_secs(10)).await;
         world.broker.borrow_mut().coordinator.restart();
         transaction.abort().await.unwrap();

@@ -60,7 +60,8 @@ impl Task {
                         LinkErrorKind::Disconnected,
                         format!("connection to {} closed", self.inner.name),
                     ),
-                    // The peer accepted the connection, but closed it or speaks another protocol.
+                    // Log a failed connection attempt: the peer accepted the TCP connection, but closed it during setup or uses another
+                    // protocol.
                     Err(error) if error.is_retried() && self.inner.versions.borrow().is_none() => {
                         tracing::debug!(name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name);
                         error
@@ -70,8 +71,8 @@ impl Task {
             }
             Err(error) if self.inner.is_quiet.get() => error,
             Err(error) => {
-                // Without this warning, nothing explains why a consumer receives no records. `reconnect.backoff.max.ms` limits its
-                // rate.
+                // Warn about the failed connection attempt; otherwise nothing explains why a consumer receives no records.
+                // `reconnect.backoff.max.ms` limits the rate of the warnings.
                 tracing::warn!(name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name);
                 error
             }

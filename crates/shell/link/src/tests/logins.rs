@@ -112,7 +112,7 @@ fn authenticates_first_and_again_before_the_session_expires() {
     with_server(|runtime, address, served| async move {
         let link = link(&runtime, address, SaslMechanism::Plain, "secret");
         link.ready().await.unwrap();
-        // Some of these requests are made during re-authentication.
+        // Keep sending requests, so that some of them overlap a re-authentication.
         for _ in 0..1_000 {
             let send = || link.send(4, &HeartbeatRequest::default(), &[], Tick::NEVER).unwrap();
             for answer in [send(), send()] {
@@ -134,7 +134,7 @@ fn failed_authentication_reports_the_cause() {
         let error = wrong.ready().await.map(|_| ()).unwrap_err();
         assert_eq!(error.kind, LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed));
         assert_eq!(error.message, "who?");
-        // This server accepts every mechanism, but sends no SCRAM proof.
+        // SCRAM must fail on the client: the test server accepts every mechanism, but sends no SCRAM server signature.
         let unproved = link(&runtime, address, SaslMechanism::ScramSha256, "secret");
         let error = unproved.ready().await.map(|_| ()).unwrap_err();
         assert_eq!(error.kind, LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed));

@@ -2,9 +2,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// A count with one writer. Raising it is a load and a store: no locked instruction, no shared cache line as long as
-/// each core has a counter of its own. Two writers would lose counts; where there can be two, see
-/// [`Counter::add_shared`].
+/// A single-writer counter. An increment is a load and a store, with no locked instruction, and no shared cache line if each core has its
+/// own counter. Concurrent writers would lose increments, so they must use [`Counter::add_shared`].
 #[derive(Debug, Default)]
 pub struct Counter(AtomicU64);
 

@@ -11,7 +11,7 @@ use super::counter::Counter;
 /// The base-2 logarithm of the number of buckets per power of two.
 const SUB_BITS: u32 = 2;
 const SUB: usize = 1 << SUB_BITS;
-/// Everything from 2^36 µs (19 hours) on is in the last bucket.
+/// The range of the histogram as a power of two: durations of 2^36 µs (19 hours) or more go into the last bucket.
 const DOUBLINGS: usize = 36;
 /// The number of buckets.
 pub const BUCKETS: usize = SUB * DOUBLINGS;
@@ -59,7 +59,7 @@ impl Histogram {
         self.sum_nanos.add_shared(nanos);
     }
 
-    /// Adds what was recorded so far to `total`.
+    /// Adds this histogram's bucket counts and sum to `total`.
     pub fn add_to(&self, total: &mut Distribution) {
         for (sum, count) in total.counts.iter_mut().zip(&self.counts) {
             *sum += count.get();

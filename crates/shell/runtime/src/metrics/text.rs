@@ -12,7 +12,7 @@ pub enum Format {
 }
 
 impl Format {
-    /// The format that a client asks for with `Accept`: OpenMetrics if it is named at all, without a weight of zero.
+    /// Selects the format from an HTTP `Accept` header: OpenMetrics if the header lists it with a non-zero weight, otherwise plain text.
     #[must_use]
     pub fn of_accept(accept: &str) -> Self {
         let wants = |entry: &str| {
@@ -58,7 +58,7 @@ pub struct Text {
 pub enum Value {
     /// An exact integer.
     Integer(i64),
-    /// Seconds, milliseconds or a ratio.
+    /// A floating-point sample value: seconds, milliseconds or a ratio.
     Float(f64),
 }
 

@@ -1,4 +1,4 @@
-//! The view of an open file that the system-specific reads need.
+//! A borrowed file handle with its path, for the OS-specific read functions.
 
 use std::fs::File;
 use std::io;
@@ -24,7 +24,7 @@ impl<'a> FileRef<'a> {
         self.file.metadata().map(|meta| meta.len()).map_err(self.failed("look up"))
     }
 
-    /// Reads, and waits for the disk if it must.
+    /// Reads at `position` until `buf` is full or the file ends, blocking on disk I/O if necessary.
     pub(crate) fn read_blocking(self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {

@@ -21,7 +21,8 @@ pub(crate) const OTHER_ACCEPT_ERRORS: &[Errno] = &[];
 
 static SYNCS_ARE_VOLATILE: AtomicBool = AtomicBool::new(false);
 
-/// `Instant` uses `CLOCK_UPTIME_RAW`. `CLOCK_MONOTONIC` also counts sleep here, so closing a laptop would expire every session.
+/// Monotonic time in nanoseconds from `CLOCK_UPTIME_RAW`, which `Instant` also uses. On macOS, `CLOCK_MONOTONIC` includes system sleep,
+/// so closing a laptop would expire every session.
 pub(crate) fn monotonic_nanos() -> u64 {
     let mut now = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: the call writes one `timespec`.

@@ -105,13 +105,13 @@ pub fn set_send_timeout(socket: BorrowedFd<'_>, timeout: Duration) -> io::Result
 pub(crate) fn signal_at_parent_exit(signal: Signal) -> io::Result<()> {
     let parent = getppid().ok_or(io::ErrorKind::NotFound)?;
     let wait_for_exit = calls().watch_parent(parent)?;
-    // If the parent has exited, its pid may have been reused.
+    // Check the parent's pid again: if the parent exited before the watch was set up, its pid may have been reused.
     if getppid() != Some(parent) {
         return Err(io::ErrorKind::NotFound.into());
     }
     std::thread::Builder::new().name("parent".to_owned()).spawn(move || {
         wait_for_exit();
-        // A signal to oneself always arrives.
+        // Ignore the result, because a process can always signal itself.
         let _ = kill_process(getpid(), signal);
     })?;
     Ok(())

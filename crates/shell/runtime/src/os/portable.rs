@@ -18,7 +18,8 @@ pub(super) struct Portable;
 
 impl Calls for Portable {
     fn is_cached(&self, file: FileRef<'_>, offset: u64, len: u64) -> bool {
-        // Reading past the end does not wait. After an error, the blocking read reports the cause.
+        // Check only the part of the range inside the file, because reading past the end does not block. An error counts as a cache miss,
+        // and the subsequent blocking read reports it.
         let Ok(file_len) = file.len() else { return false };
         let len = len.min(file_len.saturating_sub(offset));
         len == 0 || is_resident(file.descriptor(), offset, len).unwrap_or(false)
@@ -30,17 +31,17 @@ impl Calls for Portable {
             .transpose()
     }
 
-    /// On macOS, rustix's `fallocate` ends with `ftruncate`, which could shorten a segment.
+    /// Reports preallocation as unsupported, because on macOS rustix's `fallocate` ends with `ftruncate`, which could shorten a segment.
     fn reserve_blocks(&self, _: BorrowedFd<'_>, _: u64, _: Length) -> Result<(), Errno> {
         Err(Errno::NOSYS)
     }
 
-    /// The `sendfile` of macOS has another contract: it can send bytes and also fail with `EAGAIN`.
+    /// Reports `sendfile` as unsupported, because its contract differs on macOS: one call can send bytes and also fail with `EAGAIN`.
     fn send_file(&self, _: BorrowedFd<'_>, _: BorrowedFd<'_>, _: u64, _: usize) -> Result<usize, Errno> {
         Err(Errno::NOSYS)
     }
 
-    /// `MSG_NOSIGNAL` is not needed, because Rust programs ignore `SIGPIPE`.
+    /// Socket writes use no flags. `MSG_NOSIGNAL` is not needed, because Rust programs ignore `SIGPIPE`.
     fn send_flags(&self, _: bool) -> SendFlags {
         SendFlags::empty()
     }
@@ -48,7 +49,7 @@ impl Calls for Portable {
     fn use_batch_scheduling(&self) {}
 
     fn watch_parent(&self, parent: Pid) -> io::Result<WaitForExit> {
-        // The parent pid changes when the parent process exits.
+        // Detect the parent's exit by polling the parent pid, which changes at that moment.
         Ok(Box::new(move || {
             while getppid() == Some(parent) {
                 std::thread::sleep(PARENT_POLL_INTERVAL);
@@ -65,7 +66,7 @@ impl Calls for Portable {
     }
 
     fn executable(&self) -> PathBuf {
-        // Spawning an empty path fails, and the caller reports that.
+        // On error, return an empty path: spawning it fails, and the caller reports that failure.
         std::env::current_exe().unwrap_or_default()
     }
 }

@@ -31,7 +31,7 @@ type Key = (u64, *const Entry);
 #[derive(Default)]
 struct Alarms {
     waiting: BTreeMap<Key, Arc<Entry>>,
-    /// The latest time at which the timer task wakes.
+    /// The deadline by which the timer task is due to wake, if one is set.
     armed: Option<u64>,
     server: Option<Waker>,
 }
@@ -50,7 +50,7 @@ impl Entry {
 
 /// Installs or removes this thread's deadline map, which [`serve`] watches.
 pub(super) fn set_here(is_core: bool) {
-    // Dropped after the borrow ends, because dropping a waker may drop a sleeping task.
+    // Drop the old deadline map only after the `RefCell` borrow ends, because dropping a waker may drop a sleeping task.
     drop(ALARMS.replace(is_core.then(Alarms::default)));
 }
 
@@ -120,7 +120,7 @@ pub(crate) struct RealSleep {
 enum State {
     /// The sleep has not been polled yet.
     New,
-    /// The sleep is registered with the core on which it was first polled.
+    /// The sleep future's timer is registered with the core that first polled it.
     Listed(Arc<Entry>),
     /// The sleep was polled outside a core's thread, so it has its own timer.
     Alone(Pin<Box<tokio::time::Sleep>>),
@@ -184,7 +184,8 @@ impl Drop for RealSleep {
             && !entry.is_over.load(Ordering::Relaxed)
         {
             let key = (self.deadline, Arc::as_ptr(entry));
-            // On another thread, or during thread exit, the entry remains and expires without effect.
+            // Cancel the deadline. If the sleep is dropped on another thread or during thread exit, its entry remains and expires without
+            // effect.
             let removed = ALARMS.try_with(|alarms| alarms.borrow_mut().as_mut()?.waiting.remove(&key));
             drop(removed);
         }

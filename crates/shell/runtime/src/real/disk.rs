@@ -1,4 +1,4 @@
-//! Real files: positional calls, no seek, every error with operation and path.
+//! File I/O on the real file system. Reads and writes are positional, without seeks, and every error names the operation and the path.
 
 use crate::error::context;
 use crate::os::{self, FileRef, Length};
@@ -35,7 +35,7 @@ pub struct RealFile {
     uncached: bool,
 }
 
-/// Files that are open through [`RealDisk`], in all of the process.
+/// The process-wide number of files that are open through [`RealDisk`].
 static OPEN_FILES: AtomicU64 = AtomicU64::new(0);
 
 /// The maximum number of open files: three quarters of the process limit. The rest is reserved for sockets and directories, so that
@@ -233,7 +233,7 @@ impl RealFile {
         self.refuses_sendfile.store(true, Ordering::Relaxed);
     }
 
-    /// Where the file was when it was opened.
+    /// The file's path at the time when it was opened.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -315,7 +315,7 @@ impl DiskFile for RealFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        // Never retried: after a failed sync, the kernel marks the pages as clean.
+        // Never retry a failed sync: the kernel marks the pages as clean, so a retry would falsely succeed.
         os::native::sync(&self.file, File::sync_data).map_err(self.failed("sync"))
     }
 

@@ -11,7 +11,7 @@ pub(crate) struct RealIoPool {
     owner: Arc<Owner>,
 }
 
-/// Ends the threads when the last handle is gone.
+/// Stops the pool's threads when the last handle to the pool is dropped.
 struct Owner {
     queue: Arc<Queue>,
 }
@@ -35,7 +35,8 @@ impl RealIoPool {
         for number in 0..threads.max(1) {
             let queue = queue.clone();
             std::thread::Builder::new().name(format!("{name}-{number}")).spawn(move || {
-                // Do not preempt a network thread when a disk operation completes: writes that arrive meanwhile join the next sync.
+                // Use batch scheduling, so that an I/O thread does not preempt a network thread when a disk operation completes. Writes
+                // that arrive meanwhile share the next sync.
                 crate::os::calls().use_batch_scheduling();
                 work(&queue);
             })?;

@@ -76,7 +76,7 @@ impl RealListener {
         loop {
             match self.socket.async_io(Interest::READABLE, |listener| listener.accept()).await {
                 Ok((socket, peer)) => return Ok(RealIncoming { socket, peer: unmapped(peer) }),
-                // Only this pending connection failed, so the caller need not back off.
+                // Retry `accept` immediately: the error affects only one pending connection, so no back-off is needed.
                 Err(error) if is_connection_error(&error) => {}
                 Err(error) => return Err(context("accept on", self.local, error)),
             }
@@ -98,19 +98,20 @@ impl RealIncoming {
         let local = unmapped(self.socket.local_addr()?);
         let socket = TcpStream::from_std(self.socket)?;
         socket.set_nodelay(true)?;
-        // As in Apache Kafka, keep-alive eventually detects a peer whose host is gone.
+        // Enable TCP keep-alive, as Apache Kafka does, to eventually detect a peer whose host is gone.
         sockopt::set_socket_keepalive(&socket, true)?;
         Ok(RealStream { socket, peer: self.peer, local })
     }
 }
 
-/// A socket on `::` shows IPv4 addresses as `::ffff:a.b.c.d`. ACLs, quotas and connection limits know them as `a.b.c.d`.
+/// Converts an IPv4-mapped address (`::ffff:a.b.c.d`), as reported by a socket on `::`, to the form `a.b.c.d` that ACLs, quotas and
+/// connection limits use.
 fn unmapped(mut address: SocketAddr) -> SocketAddr {
     address.set_ip(address.ip().to_canonical());
     address
 }
 
-/// Errors of one pending connection that Linux reports from `accept`, as its manual lists them.
+/// Whether an `accept` error concerns only one pending connection and not the listener, as listed in Linux's accept(2).
 fn is_connection_error(error: &io::Error) -> bool {
     let of_connection = [Errno::CONNABORTED, Errno::CONNRESET, Errno::INTR, Errno::TIMEDOUT];
     let of_network = [
@@ -205,11 +206,11 @@ impl RealStream {
 
     pub(crate) fn try_write_vectored(&self, parts: &[IoSlice<'_>], more: bool) -> io::Result<usize> {
         let flags = os::calls().send_flags(more);
-        // The system call accepts at most IOV_MAX buffers, and callers allow a partial write.
+        // Pass at most IOV_MAX buffers, the limit of `sendmsg`. Callers handle a partial write.
         let parts = &parts[..parts.len().min(1024)];
         let wanted = parts.iter().map(|part| part.len()).sum();
         let send = || match parts {
-            // `send` is cheaper than `sendmsg`.
+            // Use `send` for a single buffer, because it is cheaper than `sendmsg`.
             [one] => send(&self.socket, one, flags),
             _ => sendmsg(&self.socket, parts, &mut SendAncillaryBuffer::default(), flags),
         };
@@ -224,9 +225,9 @@ impl RealStream {
         let Some(real) = real else { return self.try_send_copied(file, offset, len) };
         let count = len.min(SEND_FILE_CHUNK) as usize;
         let send = || os::calls().send_file(self.socket.as_fd(), real.descriptor(), offset, count);
-        // A short transfer may be the end of the file, so it says nothing about the socket.
+        // Keep the socket's write readiness after a short `sendfile`, because the cause may be the end of the file and not a full socket.
         match self.socket.try_io(Interest::WRITABLE, || Ok(retry_on_intr(send)?)) {
-            // Confirm the end of the file with an ordinary read.
+            // `sendfile` sent nothing, so confirm the end of the file with an ordinary read.
             Ok(0) => self.try_send_copied(file, offset, len),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Err(error),
             Err(error)

@@ -46,7 +46,7 @@ pub fn terminate(pid: u32) -> io::Result<()> {
     Ok(kill_process(pid, Signal::TERM)?)
 }
 
-/// From now on this process gets SIGTERM when the one that started it ends, in whatever way.
+/// Arranges for this process to receive SIGTERM when its parent process exits for any reason.
 ///
 /// # Errors
 /// When the system has no thread left, or the parent is gone already.

@@ -43,7 +43,7 @@ pub fn host_name() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
-/// Raises the limit of open files to what the process may have; returns the new limit (`u64::MAX` for none).
+/// Raises the soft limit on open files to the highest permitted value; returns the new limit (`u64::MAX` for unlimited).
 ///
 /// # Errors
 /// Any OS error.

@@ -51,7 +51,7 @@ impl ReadyQueue {
         first
     }
 
-    /// Freezes or resumes lanes. A frozen lane still queues woken tasks, but does not run them.
+    /// Freezes or resumes the run queues with these indexes. A frozen queue still accepts woken tasks, but does not run them.
     pub(crate) fn set_frozen(&self, lanes: RangeInclusive<usize>, frozen: bool) {
         let mut state = lock(&self.state);
         for lane in lanes {
@@ -211,7 +211,7 @@ impl Executor {
         let poll = future.as_mut().poll(&mut Context::from_waker(&Waker::from(waker)));
         let mut slots = self.slots.borrow_mut();
         let slot = &mut slots[id.slot];
-        // The task may have ended its own node.
+        // Drop the future if its task was removed during the poll, as when a task kills its own node.
         let Some(task) = slot.task.as_mut().filter(|_| slot.generation == id.generation) else {
             drop(slots);
             drop(future);

@@ -1,4 +1,4 @@
-//! What happens to sockets when nodes die and links break.
+//! The effect of simulated node crashes and network failures on sockets.
 
 use super::net::Packet;
 use super::world::World;

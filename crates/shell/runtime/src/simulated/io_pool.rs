@@ -37,7 +37,7 @@ impl SimIoPool {
     }
 
     pub(crate) fn push(&self, job: Job) {
-        // A crashed node's job is dropped after the lock is released.
+        // If the node has crashed, drop the job, but only after the lock on the simulation state is released.
         let unwanted = match self.owner.node.alive() {
             Some(mut world) => world.queue_job(self.owner.pool, job),
             None => Some(job),
@@ -53,7 +53,7 @@ impl SimIoPool {
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        // Queued jobs still run, as on the real backend, so only an idle pool is removed here.
+        // Remove the pool only if it is idle, because queued jobs must still run, as on the real backend.
         let mut world = self.node.shared.world();
         let idle = world.pools.get(&self.pool).is_some_and(|pool| pool.busy == 0);
         let pool = if idle { world.pools.remove(&self.pool) } else { None };

@@ -9,7 +9,7 @@ use std::task::Waker;
 
 /// The retransmission interval on a cut link, in nanoseconds.
 const RETRANSMIT: u64 = 200_000_000;
-/// How often a connection request is repeated, once per second, before the system gives up.
+/// The number of SYN retransmissions, one per second, before a connection attempt times out.
 const SYN_ATTEMPTS: u32 = 60;
 const SYN_INTERVAL: u64 = 1_000_000_000;
 
@@ -48,7 +48,7 @@ pub(crate) enum ConnectState {
 pub(crate) struct End {
     pub(crate) node: u32,
     pub(crate) address: SocketAddr,
-    /// Whether a stream (or a place in a backlog) still owns this end.
+    /// Whether this end of the connection is still owned by a stream or by a listener's accept backlog.
     pub(crate) open: bool,
     pub(super) inbox: VecDeque<u8>,
     transit: VecDeque<Packet>,
@@ -196,7 +196,7 @@ impl World {
         Effect { wakers, ..Effect::default() }
     }
 
-    /// Sends a packet to an end; packets of one direction keep their order.
+    /// Sends a packet to end `to` of a connection. Packets in the same direction are never reordered.
     pub(super) fn send(&mut self, id: u64, to: usize, packet: Packet) {
         let Some(connection) = self.network.connections.get(&id) else { return };
         let (a, b) = (connection.ends[0].node, connection.ends[1].node);
@@ -298,7 +298,7 @@ impl World {
         Some(Ok(count))
     }
 
-    /// Bytes that the writer at this end may send now, or why it may not.
+    /// The free send buffer space at one end of a connection, in bytes, or the error that a write would return.
     pub(crate) fn writable(&self, id: u64, side: usize) -> io::Result<usize> {
         let Some(connection) = self.network.connections.get(&id) else {
             return Err(io::ErrorKind::NotConnected.into());

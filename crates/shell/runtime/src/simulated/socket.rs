@@ -98,7 +98,7 @@ pub(crate) async fn connect(node: &SimNode, address: SocketAddr) -> io::Result<S
         let connection = world.begin_connect(node.node, address);
         stream(node, &world, connection, 0)?
     };
-    // Dropping this future drops the stream, which gives the attempt up.
+    // Wait for the connection. Dropping this future drops the stream, which aborts the attempt.
     poll_fn(|context| {
         let mut world = stream.world()?;
         let Some(connection) = world.network.connections.get_mut(&stream.connection) else {

@@ -19,14 +19,15 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
-/// Counts of the interleavings of stepped jobs, across all nodes and restarts.
+/// Counts how often simulated I/O jobs overlapped or were interrupted, across all nodes and restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct InterleavingCounts {
     /// Steps that ran while another job of the same node was paused.
     pub jobs_met: u64,
     /// Writes to a file while a sync of it was under way.
     pub writes_in_syncs: u64,
-    /// Overlapping syncs of one file. The second may not report the first one's failure.
+    /// The number of syncs that began while another sync of the same file was running. In that case only one of them may report a write
+    /// failure.
     pub syncs_in_syncs: u64,
     /// Jobs interrupted by a crash of their node.
     pub cut_off: u64,
@@ -49,13 +50,13 @@ enum WorkerCommand {
     Resume,
 }
 
-/// A thread for one job at a time.
+/// A thread that runs one pausable I/O job at a time.
 pub(crate) struct Worker {
     orders: Sender<WorkerCommand>,
     stops: Receiver<Stop>,
 }
 
-/// A job that was begun, or is about to be.
+/// A pausable I/O job that has started or is about to start, with its worker thread.
 pub(crate) struct Running {
     node: u32,
     pool: u64,
@@ -65,7 +66,7 @@ pub(crate) struct Running {
     time_left: u64,
 }
 
-/// A worker's end of the two channels.
+/// A worker thread's channels to the simulation thread: it receives commands, and reports when its job pauses or ends.
 struct WorkerChannels {
     orders: Receiver<WorkerCommand>,
     stops: Sender<Stop>,
@@ -83,8 +84,8 @@ pub(super) fn enter(world: Option<Arc<Shared>>) -> Option<Arc<Shared>> {
     WORLD.replace(world)
 }
 
-/// Yields to the possible holders of a contended lock; `again` marks a retry. Returns false if no job is paused, so that the caller can
-/// safely block.
+/// Lets paused simulated I/O jobs run, since one may hold the contended lock. `again` is true on a retry. Returns false if no job is
+/// paused, in which case the caller can safely block.
 pub(crate) fn give_way(again: bool) -> bool {
     let stopped = TURNS.with(|turns| turns.get().map(|turns| turns.stop(Stop::AtLock { again })));
     if stopped.is_some() {
@@ -98,7 +99,7 @@ impl WorkerChannels {
     fn stop(&self, why: Stop) {
         let goes_on = self.stops.send(why).is_ok() && self.orders.recv().is_ok();
         if !goes_on && !std::thread::panicking() {
-            // The simulation was dropped, so the job's result is no longer needed.
+            // Abort the job by unwinding, because the simulation was dropped and the result is no longer needed.
             resume_unwind(Box::new("the world is gone"));
         }
     }
@@ -128,7 +129,7 @@ impl Worker {
 }
 
 impl Running {
-    /// Lets the job run until it stops again.
+    /// Runs the I/O job until it pauses or completes.
     fn resume(&mut self) -> Stop {
         let order = self.job.take().map_or(WorkerCommand::Resume, WorkerCommand::Begin);
         self.worker.orders.send(order).expect("a worker lives as long as its handle");
@@ -185,7 +186,7 @@ impl World {
 const STEP: Duration = Duration::from_micros(60);
 
 impl Shared {
-    /// Lets a job make one step, and plans the next one.
+    /// Runs an I/O job until its next pause, and schedules its next step.
     pub(crate) fn step(&self, mut running: Running) {
         let met = {
             let mut world = self.world();
@@ -236,7 +237,8 @@ impl Shared {
         true
     }
 
-    /// Called after a task is polled: any locks that it held while running job steps are free again.
+    /// Called after a task is polled. If the task ran I/O job steps, retries the blocked jobs, because the task has now released its
+    /// locks.
     pub(crate) fn polled(&self) {
         let mut world = self.world();
         if std::mem::take(&mut world.hurried) {

@@ -125,7 +125,7 @@ impl Shared {
     }
 }
 
-/// When an event happens; the second number makes it unique and keeps the order of equal times.
+/// An event's scheduled time, and a unique sequence number that orders events with the same time.
 pub(crate) type EventKey = (u64, u64);
 
 pub(crate) enum Event {
@@ -137,7 +137,7 @@ pub(crate) enum Event {
     Step(Running),
     /// A connection request reaches its target.
     Syn { connection: u64, attempt: u32 },
-    /// The first packet on the way to this end of a connection arrives.
+    /// Delivers the oldest packet in transit to one end of a connection.
     Deliver { connection: u64, end: usize },
 }
 
@@ -165,7 +165,7 @@ pub(crate) struct NodeState {
     /// The index of the run queue of this node's core 0.
     pub(crate) first_lane: usize,
     pub(crate) life: u32,
-    /// Losses of power so far.
+    /// The number of power losses that the node has had.
     pub(crate) power_losses: u32,
     pub(crate) power: Power,
     /// The start time of the current incarnation, which is zero on its monotonic clock.
@@ -213,11 +213,11 @@ pub(crate) struct World {
     pub(crate) network: Network,
     pub(crate) pools: BTreeMap<u64, Pool>,
     pub(crate) next_pool: u64,
-    /// Threads that have no job at present.
+    /// Idle worker threads for I/O jobs.
     pub(crate) workers: Vec<Worker>,
     /// Jobs that are blocked on a lock.
     pub(crate) at_locks: Vec<Running>,
-    /// The task being polled has resumed jobs, which may now be blocked on its locks.
+    /// Whether the task being polled has resumed paused I/O jobs, which may now be blocked on locks that the task holds.
     pub(crate) hurried: bool,
     /// Files that are being synced, by their hashes.
     pub(crate) syncing: Vec<u64>,

@@ -7,7 +7,7 @@ use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 
-/// Spawns a task on the core that calls it.
+/// A closure that is sent to a core and spawns a task there when called.
 type SpawnFn = Box<dyn FnOnce() + Send>;
 
 thread_local! {
@@ -42,7 +42,7 @@ impl Mailbox {
     }
 
     fn is_here(&self) -> bool {
-        // During thread exit, tasks may still wake each other after the thread-local `HOME` is destroyed.
+        // Use `try_with`, because during thread exit tasks may still wake each other after the thread-local `HOME` is destroyed.
         HOME.try_with(|home| home.borrow().as_ref().is_some_and(|home| std::ptr::eq(&raw const **home, self)))
             .unwrap_or(false)
     }
@@ -104,7 +104,7 @@ impl Mailbox {
                     state.server = Some(context.waker().clone());
                     return Poll::Pending;
                 }
-                // Swap in the emptied vectors, to reuse their allocations.
+                // Take the queued tasks and wakers by swapping them with the previously drained vectors, which reuses their allocations.
                 std::mem::swap(&mut arrivals, &mut state.arrivals);
                 std::mem::swap(&mut wakers, &mut state.wakers);
                 Poll::Ready(state.stopping)

@@ -33,10 +33,10 @@ pub struct Receiver<T> {
 #[derive(Debug, PartialEq, Eq)]
 pub struct SendError<T>(pub T);
 
-/// Why [`Sender::try_send`] did not take the value, which comes back.
+/// Why [`Sender::try_send`] failed. The error contains the unsent value.
 #[derive(Debug, PartialEq, Eq)]
 pub enum TrySendError<T> {
-    /// The queue is full, or others wait for a place in it.
+    /// The queue is full, or other senders are waiting for a free slot.
     Full(T),
     /// The receiver is gone.
     Closed(T),
@@ -71,7 +71,7 @@ impl<T> Sender<T> {
         }
     }
 
-    /// Queues the value if there is a place now.
+    /// Sends the value without waiting. Fails if the channel is full or closed.
     pub fn try_send(&self, value: T) -> Result<(), TrySendError<T>> {
         if self.is_closed() {
             return Err(TrySendError::Closed(value));

@@ -1,4 +1,4 @@
-//! A wake-up without a value.
+//! [`Notify`], which wakes waiting tasks without passing them a value.
 
 use super::{Wakeup, lock, store_waker};
 use std::collections::BTreeMap;
@@ -30,7 +30,7 @@ impl Notify {
         Notify::default()
     }
 
-    /// Wakes the longest waiting task, or lets the next one that waits pass at once.
+    /// Wakes the longest-waiting task. If no task is waiting, stores the notification for the next waiter.
     pub fn notify_one(&self) {
         let mut state = lock(&self.state);
         let waker = match state.waiters.pop_first() {
@@ -109,7 +109,7 @@ impl Drop for Notified<'_> {
         let mut state = lock(&self.notify.state);
         let woken_alone = state.waiters.remove(&id).is_none() && state.generation == self.generation;
         drop(state);
-        // A single wake-up that was given to this waiter and not used belongs to the next one.
+        // If the dropped waiter received a `notify_one` wake-up and did not consume it, pass it to the next waiter.
         if woken_alone {
             self.notify.notify_one();
         }

@@ -47,7 +47,7 @@ impl<T> Sender<T> {
         Ok(())
     }
 
-    /// Whether the receiver was dropped, so that work for it can be left out.
+    /// Whether the receiver was dropped, so that the sender can skip computing the value.
     pub fn is_closed(&self) -> bool {
         lock(&self.shared).receiver_gone
     }

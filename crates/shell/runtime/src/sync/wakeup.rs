@@ -1,10 +1,10 @@
-//! A waker that knows the core of its task, so that many wake-ups from elsewhere cost one system call together.
+//! A waker that records its task's core, so that wake-ups from other threads are batched into one system call.
 
 use super::mailbox::Mailbox;
 use std::sync::Arc;
 use std::task::Waker;
 
-/// Wakes a task. Made where the task runs; used anywhere.
+/// A task's waker and the mailbox of its core. It is created on the task's thread and can be used from any thread.
 pub(crate) struct Wakeup {
     waker: Waker,
     /// The core on which the task waits; `None` in the simulation and on threads outside the runtime.

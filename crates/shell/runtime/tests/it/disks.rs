@@ -43,7 +43,7 @@ fn files_keep_what_is_written_where_it_is_written() {
         assert_eq!(file.read_at(&mut buffer, 0).unwrap(), 8);
         assert_eq!(&buffer[..8], b"\0\0\0he\0\0\0");
         file.sync_data().unwrap();
-        // A second handle sees the same file; a removed file lives on in its handles.
+        // A second handle opens the same file, and a deleted file stays accessible through its open handles.
         assert_eq!(disk.open("f", OpenMode::Existing).unwrap().len().unwrap(), 8);
         disk.remove_file("f").unwrap();
         assert_eq!(file.len().unwrap(), 8);
@@ -76,7 +76,7 @@ fn truncation_frees_reserved_space() {
         let file = disk.open("f", OpenMode::Create).unwrap();
         let taken = || std::fs::metadata(folder.join("f")).unwrap().blocks() * 512;
         file.reserve(1 << 20).unwrap();
-        // A file system that does not support preallocation allocates no blocks.
+        // Also accept zero allocated blocks, because the file system may not support preallocation.
         assert!(taken() == 0 || taken() >= 1 << 20, "{}", taken());
         file.truncate(0).unwrap();
         assert_eq!(taken(), 0);
@@ -152,7 +152,8 @@ fn a_directory_lock_excludes_a_java_record_lock() {
             fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive)
         };
         assert!(attempt().is_err());
-        // The first attempt closed its file. That releases per-process locks, but not this open file description lock.
+        // The directory must still be locked after the first attempt closed its file: closing releases per-process locks, but not an open
+        // file description lock.
         assert!(attempt().is_err());
         drop(lock);
         assert!(attempt().is_ok());
@@ -172,7 +173,7 @@ fn the_page_cache_is_asked_before_reading() {
             assert!(runtime.is_cached(&*file, 4095, 2));
             assert!(runtime.is_cached(&*file, 0, 0));
             let mut buffer = vec![0; 10_000];
-            // A file system without non-blocking reads returns `None`.
+            // Skip the check if `read_nowait` returns `None`, as it does on file systems without non-blocking reads.
             if let Some(count) = runtime.read_nowait(&*file, &mut buffer, 295_000).unwrap() {
                 assert_eq!(count, 5_000);
                 assert!(buffer[..count].iter().all(|byte| *byte == 5));
@@ -217,7 +218,8 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
             let mut byte = [0; 1];
             let mut look = |position| file.read_at(&mut byte, position).map_err(|error| error.kind());
             let look_at_once = || file.read_cached_at(&mut [0], 4 << 20).map_err(|error| error.kind());
-            // The probe starts a read, which may complete before the probe returns.
+            // Try several times to get a page cache miss: the non-blocking read starts a disk read, which may complete before the call
+            // returns.
             let is_cold = |_| real.drop_from_cache() && look_at_once() == Ok(None);
             assert!((0..10).any(is_cold), "no read has waited");
             assert_eq!(look(4 << 20), Ok(1), "others wait");
@@ -256,7 +258,8 @@ fn an_uncached_read_leaves_the_page_cache_as_it_is() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
-    // Linux 5.9 and 5.10 return 0 if the read would block; other systems lack non-blocking reads or fail them.
+    // Emulate each way in which `preadv2` can fail. Linux 5.9 and 5.10 return 0 if the read would block; other systems lack non-blocking
+    // reads or fail them.
     for errno in [0, libc::EIO, libc::EAGAIN, libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP] {
         play(libc::SYS_preadv2, errno, || {
             let folder = TempDir::new("runtime");

@@ -17,7 +17,7 @@ pub fn play(call: libc::c_long, errno: libc::c_int, scenario: impl FnOnce() + Se
 #[allow(unsafe_code)]
 fn filter(call: u32, errno: u32) {
     let step = |code: u32, jf: u8, k: u32| libc::sock_filter { code: code as u16, jt: 0, jf, k };
-    // The system call number is the first word of a seccomp filter's input.
+    // Build a seccomp filter that loads the system call number (the first word of its input) and fails `call` with `errno`.
     let mut steps = [
         step(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0),
         step(libc::BPF_JMP | libc::BPF_JEQ | libc::BPF_K, 1, call),

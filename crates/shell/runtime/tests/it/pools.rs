@@ -1,4 +1,4 @@
-//! Threads for blocking work.
+//! Tests of the thread pools for blocking I/O.
 
 use crate::backends::{on_both, on_real};
 use headwater_runtime::Job;

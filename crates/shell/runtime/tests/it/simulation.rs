@@ -29,7 +29,7 @@ async fn serve(runtime: Runtime, address: SocketAddr) {
             file.write_at(&request, end).unwrap();
             end += 8;
             let synced = file.clone();
-            // After a crash, the sync has no effect and no acknowledgement is sent.
+            // Sync before acknowledging. If the node crashes first, the sync has no effect and no acknowledgement is sent.
             pool.run(move || synced.sync_data()).await.unwrap();
             if stream.write_all(&end.to_le_bytes()).await.is_err() {
                 break;
@@ -52,7 +52,7 @@ fn start_server(sim: &Sim, node: Node) {
 
 /// Appends while the server crashes repeatedly. Every acknowledged value must be at its acknowledged position.
 fn run_deaths(seed: u64, power: bool) -> u64 {
-    // With every second seed, crashes can also interrupt syncs.
+    // For odd seeds, let I/O jobs pause midway, so that a crash can also interrupt a sync.
     let step_one_in = seed % 2;
     let sim = Sim::with_config(seed, SimConfig { step_one_in, ..SimConfig::default() });
     let server = sim.add_node("server", 2);
@@ -113,7 +113,7 @@ fn equal_seeds_give_equal_traces_and_others_do_not() {
     }
 }
 
-/// Without the sync the same check must fail for some seed, or it checks nothing.
+/// Negative control for the durability tests: a simulated power loss must lose an unsynced write for at least one seed.
 #[test]
 fn what_was_not_synced_is_lost_sometimes() {
     let lost = (0..50).filter(|seed| {

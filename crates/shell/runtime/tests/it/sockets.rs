@@ -102,7 +102,8 @@ fn a_stalled_reader_blocks_the_writer() {
             sent += count.unwrap();
             assert!(sent < 64 << 20, "no bound");
         }
-        // One task waits for both directions: reading makes room, so the second becomes ready.
+        // In one task, wait for the server to read and for the client to become writable. Reading frees buffer space, which unblocks the
+        // client.
         let mut buffer = vec![0; 64 << 10];
         let mut received = 0;
         while received < sent {
@@ -197,7 +198,7 @@ async fn send_and_check(runtime: Runtime, disk: std::sync::Arc<dyn Disk>, size: 
             assert!(count > 0);
             position += count as u64;
         }
-        // Beyond the end there is nothing to send.
+        // `send_file` returns 0 at the end of the file and for an empty range.
         assert_eq!(server.send_file(&*file, size as u64, 10).await.unwrap(), 0);
         assert_eq!(server.send_file(&*file, 0, 0).await.unwrap(), 0);
         server.write_all(b"footer").await.unwrap();

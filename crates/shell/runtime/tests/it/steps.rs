@@ -18,7 +18,7 @@ fn ground(runtime: &Runtime) -> (Arc<dyn Disk>, IoPool) {
     (runtime.disk(Path::new(ROOT)).unwrap(), runtime.io_pool("io", 4, 100).unwrap())
 }
 
-/// Two jobs write down their names, one after the other, in one file each and in one list.
+/// Runs two concurrent I/O jobs that each write to their own file. Returns the order of their writes and the trace hash.
 fn race(seed: u64) -> (Vec<u8>, u64) {
     let sim = sim(seed);
     let node = sim.add_node("node", 1);
@@ -75,7 +75,7 @@ fn a_kill_may_fall_between_two_changes_of_a_job() {
     assert!(cut > 5, "{cut} of 60");
 }
 
-/// A job holds a lock over its sync; another job and a task want it too.
+/// An I/O job holds a lock during a sync, while another job and a task contend for that lock.
 #[test]
 fn a_lock_held_by_a_paused_job_is_acquired_after_its_release() {
     let mut met = 0;

@@ -100,7 +100,8 @@ fn a_grant_that_is_not_used_goes_to_the_next() {
         yield_now().await;
         yield_now().await;
         assert_eq!(pool.waiting(), 2);
-        // The first task gets its reservation, but is aborted before it runs again.
+        // Free the pool, which grants the first waiter's reservation, and abort that task before it runs. The reservation must pass to
+        // the second waiter.
         drop(all);
         tasks[0].abort();
         let [_, second] = <[_; 2]>::try_from(tasks).unwrap();

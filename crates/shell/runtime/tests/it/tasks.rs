@@ -33,7 +33,7 @@ fn sleeps_end_in_order_and_not_too_early() {
 
 #[test]
 fn a_sleep_never_ends_before_now_reaches_its_deadline() {
-    // With two clocks, their offset would depend on scheduling during startup, so try many runtimes.
+    // Start many runtimes: if timers and `now()` used different clocks, the skew between them would depend on scheduling during startup.
     for _ in 0..100 {
         let ground = RealGround::start(&RealConfig { data_cores: 0 }).unwrap();
         ground.block_on(|runtime| async move {
@@ -180,7 +180,7 @@ fn clocks_advance_and_random_values_differ() {
         runtime.sleep(MS * 20).await;
         let moved = (runtime.now() - tick).as_millis() as i64;
         assert!(moved >= 20);
-        // The wall clock may be adjusted meanwhile, but not by much.
+        // Allow 50 ms between the wall clock and the monotonic clock, because the wall clock may be adjusted during the sleep.
         assert!((runtime.wall_clock_ms() - wall - moved).abs() < 50);
         assert_ne!(runtime.random_u64(), runtime.random_u64());
         let mut secret = [0; 33];

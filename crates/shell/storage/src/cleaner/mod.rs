@@ -32,7 +32,7 @@ use crate::{Storage, housekeeping};
 /// The log cleaner's metrics, named after Kafka's gauges.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct CleanerGauges {
-    /// Dirty share of the dirtiest log, in percent.
+    /// The highest dirty ratio of any log, in percent.
     pub max_dirty_percent: u32,
     /// When the cleaner last searched for a log to compact, in wall-clock milliseconds; 0 for never.
     pub last_run_ms: i64,
@@ -42,7 +42,7 @@ pub struct CleanerGauges {
     pub cleaner_recopy_percent: u32,
     /// How long the last compaction took, in seconds.
     pub max_clean_time_secs: u64,
-    /// How long records wait beyond `max.compaction.lag.ms`, in seconds.
+    /// How far compaction is overdue relative to `max.compaction.lag.ms`, in seconds.
     pub max_compaction_delay_secs: u64,
 }
 
@@ -52,7 +52,7 @@ struct State {
     in_progress: BTreeSet<TopicIdPartition>,
     /// The uncleanable partitions, with the path of their log directory.
     uncleanable: BTreeMap<TopicIdPartition, String>,
-    /// Partitions that are uncleanable only until their damage is repaired.
+    /// Partitions that the log cleaner skips until their damaged segments are repaired.
     awaiting_repair: BTreeSet<TopicIdPartition>,
 }
 
@@ -98,7 +98,7 @@ async fn retain(storage: &Arc<Storage>) {
     }
 }
 
-/// Compacts for as long as the node runs.
+/// The log cleaner's main loop: selects and compacts logs until the node stops.
 pub(crate) async fn run(storage: Arc<Storage>) {
     let runtime = storage.runtime.clone();
     let hash_key = [runtime.random_u64(), runtime.random_u64()];
@@ -114,7 +114,7 @@ pub(crate) async fn run(storage: Arc<Storage>) {
                 runtime.spawn_detached("compact a log", async move {
                     let again = work::compact(&storage, chosen, hash_key).await;
                     if !again {
-                        // Back off, because an immediate retry would fail in the same way.
+                        // Back off after a compaction that failed or made no progress, because an immediate retry would end the same way.
                         storage.runtime.sleep(Duration::from_millis(config.backoff_ms.max(1))).await;
                     }
                     storage.cleaner.state().in_progress.remove(&id);

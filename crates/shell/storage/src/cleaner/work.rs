@@ -1,4 +1,4 @@
-//! One compaction, from its beginning to its checkpoint.
+//! Runs one compaction of a log, and checkpoints the resulting cleaner offset.
 
 use std::sync::Arc;
 
@@ -30,7 +30,8 @@ pub(super) async fn compact(storage: &Arc<Storage>, chosen: SelectedLog, hash_ke
         Ok(outcome) => {
             let seconds = storage.runtime.now().since(began).as_secs();
             say(storage, &chosen, &outcome, seconds);
-            // If the offset map cannot hold a single key, a retry would make no progress either.
+            // Allow another compaction immediately only if the first dirty offset advanced. It never does if the offset map cannot hold a
+            // single key.
             outcome.first_dirty > chosen.range.first_dirty
         }
         Err(error) => {
@@ -57,7 +58,8 @@ async fn run_compaction(
     let mut under = directory
         .background
         .run(move || {
-            // Only segments below the recovery point may be replaced, and startup uses the checkpointed value.
+            // Checkpoint first if necessary: compaction may replace only segments below the checkpointed recovery point, which startup
+            // uses.
             if on_disk.checkpoints.recovery_point(&log.name) < range.first_uncleanable {
                 housekeeping::checkpoint(&storage_of_job, &on_disk);
             }
@@ -138,11 +140,12 @@ fn is_in_directory(partition: &Partition, directory: &LogDirectory) -> bool {
 /// Handles a failed compaction. Runs on an I/O thread.
 pub(super) fn failed(storage: &Storage, directory: &LogDirectory, partition: &Partition, error: &LogError) {
     if partition.standing().is_none() || directory.failure().is_some() {
-        // The partition was deleted or is offline, or the node is shutting down, so the error is expected.
+        // Ignore the compaction error: it is expected if the partition was deleted or is offline, or the node is shutting down.
         return;
     }
     match error {
-        // A move between log directories can remove the files in the middle of a step; that is not a disk failure.
+        // Treat the error as a cancellation and not a disk failure, because a move between log directories can remove files during
+        // compaction.
         _ if storage.moves.of(partition).is_some() || !is_in_directory(partition, directory) => {
             tracing::info!(partition = %partition.name, "compaction cancelled: the log was moved meanwhile");
         }

@@ -13,11 +13,13 @@ pub const MOST: usize = 12;
 const FIRST: u32 = 64;
 /// The weight of a new sample in the moving averages.
 const WEIGHT: f64 = 1.0 / 512.0;
-/// Minimum variance of the concurrency for a meaningful estimate.
+/// The minimum variance in the number of concurrent syncs that is needed to estimate how concurrency affects sync latency.
 const DIFFERENT: f64 = 0.02;
-/// A disk counts as serial if one more concurrent sync raises the logarithm of the sync time by more than this.
+/// The threshold for concluding that a disk runs syncs one at a time: each additional concurrent sync increases the logarithm of the sync
+/// latency by more than this.
 const LONGER: f64 = 0.1;
-/// A disk counts as parallel again below this slope. Between the two thresholds its classification is unchanged.
+/// A disk counts as parallel again if one more concurrent sync raises the logarithm of the sync time by less than this. Between this and
+/// `LONGER`, its classification is unchanged.
 const NOT_LONGER: f64 = 0.05;
 /// The fixed cost of a sync on a typical disk, as an equivalent number of bytes.
 const FIXED_BYTES: u64 = 64 << 10;

@@ -63,7 +63,7 @@ pub(super) fn settle(moving: &Move) -> Result<(), Failure> {
 /// Copies the remaining batches and switches the partition to the future replica. Appends must be paused.
 pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     let partition = &moving.partition;
-    // Also block truncation of the source log.
+    // Block retention, compaction and truncation of the source log during the switch to the future replica.
     let _reshaping = partition.reshaping();
     while step(moving)?.is_some() {}
     let (start, _) = partition.extent();
@@ -73,8 +73,8 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     let settle = |log: &mut Log| {
         log.increase_log_start_offset(start)?;
         log.close()?;
-        // Record that the source was compacted. Otherwise recovery after a power loss would treat compaction gaps as lost writes, and
-        // truncate at the first.
+        // Copy the source log's compacted offset to the future replica. Otherwise recovery after a power loss would treat compaction gaps
+        // as lost writes, and truncate at the first gap.
         log.copied_from_compacted(compacted_to)
     };
     settle(copy.as_mut().ok_or(Failure::Over)?).map_err(Failure::Target)?;
@@ -120,7 +120,7 @@ fn undo_switch(moving: &Move, renamed: bool) -> Option<Log> {
 
 fn with_log<T>(moving: &Move, work: impl FnOnce(&mut Log) -> Result<T, LogError>) -> Result<T, Failure> {
     let mut log = moving.log();
-    // The log is `None` if the move has ended meanwhile.
+    // Stop if the move has ended meanwhile and closed the future replica's log.
     let log = log.as_mut().ok_or(Failure::Over)?;
     work(log).map_err(Failure::Target)
 }

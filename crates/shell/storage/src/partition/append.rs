@@ -42,13 +42,13 @@ pub enum Acks {
 #[derive(Clone, Copy, Debug)]
 struct AppendOptions {
     acks: Acks,
-    /// The request has batches for many partitions: smaller requests go first.
+    /// Whether the Produce request has batches for many partitions, which gives it a lower priority than small requests.
     bulk: bool,
     origin: Origin,
-    /// The batches are for an exact copy, and keep their offsets.
+    /// Whether the batches are for a `headwater.copy` topic, and so keep their original offsets.
     is_copied: bool,
     waiter: Waiter,
-    /// `transaction.version` of a marker; −1 for data.
+    /// The `transaction.version` of a transaction marker; −1 for a data batch.
     transaction_version: i16,
     verification: Option<Verification>,
 }
@@ -88,7 +88,7 @@ pub struct Appended {
     pub log_append_time_ms: i64,
     /// First offset that the log still has.
     pub log_start_offset: Offset,
-    /// Signals the commit, if the producer waits for it and it has not happened yet.
+    /// Completes when the batch is committed. `None` if it already is, or if the producer does not wait for the commit.
     pub commit: Option<oneshot::Receiver<Committed>>,
 }
 
@@ -99,7 +99,7 @@ pub struct Refused {
     pub code: ErrorCode,
     /// The error message, if Kafka has one for this case.
     pub message: Option<String>,
-    /// Which records are at fault, and why.
+    /// The invalid records of the batch, each with its error.
     pub records: Vec<RecordError>,
     /// The log start offset if the error response includes it, otherwise −1.
     pub log_start_offset: Offset,
@@ -116,7 +116,7 @@ impl Refused {
         Self { message: Some(message), ..Self::code(code) }
     }
 
-    /// Adds the log start offset as Apache Kafka does: for all errors except those that it treats as expected.
+    /// Adds the log start offset to an append error, except for the error codes with which Apache Kafka omits it.
     fn at(self, log_start_offset: Offset) -> Self {
         match self.code {
             ErrorCode::CorruptMessage
@@ -192,7 +192,7 @@ struct QueuedAppend {
 #[derive(Default)]
 pub(super) struct AppendQueue {
     waiting: VecDeque<QueuedAppend>,
-    /// Whether an I/O thread is processing the queue or is scheduled to, or appends are paused.
+    /// Whether new appends must be queued: an I/O thread is processing the queue or is scheduled to, or appends are paused.
     pub(super) worker_running: bool,
 }
 
@@ -255,7 +255,8 @@ impl Partition {
         }
     }
 
-    /// Appends consecutive batches to an exact copy. They must start at the log end offset. The result signals the commit.
+    /// Appends consecutive batches with their original offsets to a `headwater.copy` topic. They must start at the log end offset. The
+    /// result signals when they are committed.
     pub fn append_copied(
         self: &Arc<Self>,
         runtime: &Runtime,
@@ -377,7 +378,7 @@ impl Partition {
                 next
             };
             let QueuedAppend { mut batch, log_append_time_ms, options, done } = next;
-            // Sending fails if the connection has closed, and then the result is not needed.
+            // Ignore a send error: the producer's connection has closed, so the append's result is not needed.
             let _ = done.send(self.write(runtime, &mut batch, log_append_time_ms, options));
         }
     }
@@ -529,8 +530,8 @@ impl Partition {
                 format!("copied batches start at {first}, but the log ends at {expected}"),
             ),
             AppendError::TooLarge { .. } => (ErrorCode::RecordListTooLarge, error.to_string()),
-            // A damaged log cannot check for a duplicate batch. The producer retries this error, and the damaged leader hands over its
-            // leadership.
+            // Return the retriable KAFKA_STORAGE_ERROR, because a damaged log cannot check for a duplicate batch. The producer retries
+            // while the damaged leader hands over its leadership.
             AppendError::Log(LogError::Damaged(_) | LogError::Corrupt { .. }) => {
                 (ErrorCode::KafkaStorageError, error.to_string())
             }

@@ -45,7 +45,7 @@ impl Partition {
     pub fn cleanable(&self, checkpoint: Option<Offset>, now_ms: i64) -> Result<Option<Cleanable>, LogError> {
         let extent = {
             let state = self.state();
-            // Compaction would turn a damaged range into a gap that looks legal.
+            // Do not compact a damaged log: the damaged range would become indistinguishable from a normal compaction gap.
             if state.check_open(self).is_err()
                 || !state.log.damage().is_empty()
                 || state.log.has_missing_batches()
@@ -55,7 +55,7 @@ impl Partition {
             state.log.extent(state.high_watermark)
         };
         let found = match extent.cleanable(checkpoint, now_ms) {
-            // Retention removed a segment meanwhile. The next round tries again.
+            // Skip the log, because retention has deleted a segment concurrently. The cleaner's next round tries again.
             Err(LogError::Replaced(_)) => Ok(None),
             found => found,
         };
@@ -158,7 +158,8 @@ mod tests {
     const LIMITS: CompactionLimits =
         CompactionLimits { slots: 1_000, load_factor: 0.9, io_bytes: 100, hash_key: [3, 4] };
 
-    /// A durable log of many small segments, all with the same key, and a compaction that has replaced some of them.
+    /// Builds a synced log of many small segments whose records all have the same key, and an unfinished compaction that has replaced
+    /// some of the segments.
     fn half_compacted(sim: &Sim) -> (Arc<LogDirectory>, Arc<Partition>, CompactionTerms, Compaction) {
         let node = sim.add_node("node", 1);
         let runtime = sim.start(node, |_| async {});
@@ -238,7 +239,7 @@ mod tests {
         assert!(partition.size_bytes().expect("a size") < before, "it was not over");
     }
 
-    /// A closed partition's directory name can be reused, so the files at that path may belong to a new topic.
+    /// Compaction must not touch files after its partition is closed, because a new topic may have reused the directory name.
     #[test]
     fn a_compaction_touches_nothing_of_a_partition_that_is_closed() {
         let sim = Sim::new(1);

@@ -1,7 +1,7 @@
 //! Per-partition counters, which `kafka.server:type=BrokerTopicMetrics` reports by topic.
 //!
-//! Events under the partition's lock use plain integers. Atomics count the others: bytes sent after the lock is released, and rejected
-//! requests.
+//! Counters that are updated under the partition's lock are plain integers. Those updated outside it, for sent bytes and rejected
+//! requests, are atomics.
 
 use std::ops::AddAssign;
 
@@ -26,7 +26,7 @@ pub struct Counts {
     pub produce_requests: u64,
     /// Produce requests rejected with errors that Kafka treats as unexpected: invalid records, sequences and producer epochs.
     pub failed_produce_requests: u64,
-    /// Reads, those of fetches that waited included.
+    /// The number of reads of this partition, including those by delayed fetches.
     pub fetch_requests: u64,
     /// Reads that failed with a storage error.
     pub failed_fetch_requests: u64,
@@ -76,7 +76,8 @@ pub struct PartitionStats {
     pub replica_counts: Option<ReplicaCounts>,
     /// Number of committed records that this replica lacks, if it is a follower.
     pub lag: Option<i64>,
-    /// Whether the log has damage or set-aside files; see [`Partition::damage`] and [`Partition::truncated_committed`].
+    /// Whether the log has damaged ranges, or saved files of committed records that were truncated; see [`Partition::damage`] and
+    /// [`Partition::truncated_committed`].
     pub has_findings: bool,
 }
 

@@ -41,7 +41,7 @@ pub struct FollowerPosition {
 pub enum Following {
     /// The follower can fetch from this position.
     From(FollowerPosition),
-    /// The follower must first fetch below its log end.
+    /// The follower must first fetch below its log end offset, to verify or repair its log or to learn the leader's log start offset.
     Below(Refetch),
     /// The follower has unsynced records; the receiver signals the sync.
     Syncing(oneshot::Receiver<Committed>),
@@ -54,7 +54,7 @@ pub enum Following {
 pub enum FollowError {
     /// The role or the log end offset has changed since the fetch was sent.
     Outdated,
-    /// The disk is full. The directory has logged that.
+    /// The disk is full. The log directory has already logged the condition.
     NoSpace,
     /// The log is being moved, or a resource is exhausted. Retry later.
     NotNow(String),
@@ -114,7 +114,7 @@ impl Partition {
         self.state().lag()
     }
 
-    /// The largest epoch up to `epoch` that the log knows, with its end.
+    /// The log's largest leader epoch that is at most `epoch`, and its end offset.
     #[must_use]
     pub fn end_of_known_epoch(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         self.state().log.end_offset_for_epoch(epoch)
@@ -181,7 +181,7 @@ impl Partition {
             return state.advance_to(state.log.log_end_offset());
         }
         if bytes > 0 {
-            // Always urgent, because a Fetch response does not show whether a producer is waiting.
+            // Always sync replicated records immediately, because a Fetch response does not show whether a producer is waiting for them.
             state.sync = self.directory().committer.appended(self, state.sync, bytes, Urgency::Urgent);
         }
         state.advance_to(state.log.durable_offset())
@@ -189,8 +189,9 @@ impl Partition {
 
     /// Truncates the log at `offset`, where it diverges from the log of the leader of `epoch`.
     ///
-    /// Below the high watermark, the leader has lost committed records and this may be their last copy, so they are set aside. A log
-    /// that would become empty is set aside too: after a crash its high watermark is that of the last checkpoint.
+    /// A truncation below the high watermark saves the removed records in separate files: the leader has lost committed records, and this
+    /// may be their last copy. So does a truncation that empties the log, because after a crash the high watermark is only that of the
+    /// last checkpoint.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -302,19 +303,19 @@ impl State {
         }
     }
 
-    /// Whether the log has been moved out for truncation, so that `log` is only a substitute.
+    /// Whether a truncation is running. It works on the log outside the partition's lock, and `log` is a substitute meanwhile.
     pub(super) fn is_being_cut(&self) -> bool {
         self.cuts % 2 == 1
     }
 
-    /// Reinstalls the log after a truncation, and fails all waiters.
+    /// Puts the log back into the partition state after a truncation, and fails all waiting requests with NOT_LEADER_OR_FOLLOWER.
     fn take_back(&mut self, log: Log) -> Wakes {
         debug_assert!(self.is_being_cut(), "the log was moved out for a truncation");
         (self.log, self.cuts) = (log, self.cuts + 1);
         let (start, end) = (self.log.local_start_offset(), self.log.log_end_offset());
         self.tiered_end = None;
         self.truncated_to = Some(self.truncated_to.map_or(end, |earlier| earlier.min(end)));
-        // The high watermark decreases only after an unclean leader election.
+        // Clamp the high watermark to the truncated log. It decreases only after an unclean leader election.
         self.high_watermark = self.high_watermark.clamp(start, end);
         if let Some(leader) = &mut self.leader {
             leader.high_watermark = leader.high_watermark.min(end);
@@ -326,13 +327,13 @@ impl State {
     pub(super) fn follow_log_start(&mut self) {
         if let Some(leader) = self.leader {
             let start = leader.log_start_offset.min(self.high_watermark);
-            // A poisoned log reports its error at the next append.
+            // Ignore the error: a log that has failed reports it again at the next append.
             let _ = self.log.increase_log_start_offset(start);
         }
     }
 }
 
-/// Whole, undamaged batches up to `epoch`, in pieces that fit into a segment of `most` bytes.
+/// Splits the complete, valid fetched batches up to leader epoch `epoch` into chunks that fit into a segment of `most` bytes.
 fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>, String> {
     let (mut pieces, mut begin, mut end) = (Vec::new(), 0, 0);
     for batch in batches(fetched) {
@@ -414,8 +415,8 @@ mod tests {
         let read = partition.read(&request, None);
         assert_eq!((read.error, read.high_watermark, read.bytes() > 0), (ErrorCode::None, Offset(1), true));
 
-        // The leader has compacted the next offsets away, so a log directory move cannot detect the truncation from the log's leader
-        // epochs.
+        // Append after an offset gap, as left by compaction on the leader. A log directory move then cannot detect the truncation from
+        // the log's leader epochs.
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.append(1, Some(b"key"), Some(b"value"), &[]);
         let mut batch = batch.build();

@@ -1,4 +1,5 @@
-//! When a replica asks the controller to remove it from the ISR. For a leader, that hands the partition to another in-sync replica.
+//! Decides when a replica asks the controller to remove it from the ISR. If it is the leader, that transfers leadership to another
+//! in-sync replica.
 //!
 //! | impairment | leader | follower |
 //! |---|---|---|
@@ -19,8 +20,8 @@ const HANDOVERS_WITHOUT_BACKOFF: u32 = 2;
 /// The first backoff after those handovers. It doubles, because the repair may be impossible.
 const FIRST_BACKOFF_MS: u64 = 60_000;
 const MAX_BACKOFF_MS: u64 = 64 * FIRST_BACKOFF_MS;
-/// The minimum time before a new leader with a damaged log gives up leadership. The previous leader may need that time to repair
-/// another range from it.
+/// The minimum time that a new leader with a damaged log keeps leadership before handing it over. The previous leader may need that time
+/// to repair its own damaged range from the new leader.
 pub(super) const MIN_TENURE_MS: u64 = 3_000;
 /// How long a failed fetch shows that a follower lacks the offset. A follower that still lacks it fetches it again sooner.
 const FAILED_FETCH_EXPIRY_MS: u64 = 12_000;
@@ -30,9 +31,9 @@ const EXPIRY_PER_RANGE_MS: u64 = 200;
 /// Why a replica should leave the ISR.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Impairment {
-    /// The replica cannot append.
+    /// The replica cannot append because its disk is full.
     DiskFull,
-    /// The replica is the leader and cannot serve some records.
+    /// The replica is the leader, and its log has damaged records that it cannot serve.
     Damaged,
 }
 
@@ -41,7 +42,8 @@ pub enum Impairment {
 pub enum HandoverOutcome {
     /// The replica has left the ISR.
     Accepted,
-    /// The controller does not support the request: it is Apache Kafka's, or of an earlier release.
+    /// The controller cannot remove a replica from the ISR at the replica's own request, because it runs Apache Kafka or an earlier
+    /// Headwater release.
     Unsupported,
     /// The partition changed meanwhile, or there was no response.
     Retry,
@@ -60,24 +62,26 @@ pub(super) struct Handover {
     failed_fetches: Vec<FailedFetch>,
     /// The number of handovers after which the next leader did not repair the log.
     failed_repairs: u32,
-    /// The leader epoch that is being given up.
+    /// The leader epoch in which this replica is giving up leadership, if any.
     draining: Option<LeaderEpoch>,
     /// The replica gave up leadership because its log is damaged, and has not yet tried to repair it.
     awaits_repair: bool,
-    /// The replica has handed over its damaged log since it last completed a repair.
+    /// Whether the replica has already given up leadership because of log damage since its last complete repair. This prevents repeated
+    /// handovers.
     has_handed_over: bool,
     /// The number of backoffs since the last repair; it determines the length of the next one.
     attempts: u32,
-    /// The most other replicas that were in the ISR at once since the first handover.
+    /// The largest number of other replicas in the ISR since this replica first gave up leadership because of log damage.
     most_peers: Option<usize>,
     /// The monotonic time before which a leader with a damaged log does not try again to give up leadership.
     not_before_ms: u64,
-    /// Monotonic time before which the controller is not asked at all.
+    /// The monotonic time before which no request to leave the ISR is sent, because the controller did not support the last one.
     unsupported_until_ms: u64,
 }
 
 impl Handover {
-    /// Whether the leader of `epoch` refuses acks=1, because the next leader would not have the record.
+    /// Whether the leader of `epoch` is giving up leadership. It then rejects acks=1 appends, because the next leader would not have the
+    /// records.
     pub(super) fn is_draining(&self, epoch: LeaderEpoch) -> bool {
         self.draining == Some(epoch)
     }
@@ -91,7 +95,8 @@ impl Handover {
         }
     }
 
-    /// Ends the backoff when the ISR has more other replicas than during the failed attempts, because the new one may have the range.
+    /// Resets the leadership handover backoff if the ISR is larger than during the failed repair attempts, because the new replica may
+    /// have an intact copy of the damaged range.
     pub(super) fn isr_changed(&mut self, peers: usize) {
         match self.most_peers {
             None if self.has_handed_over => self.most_peers = Some(peers),
@@ -112,7 +117,8 @@ impl Handover {
             now_ms + Backoff::new(FIRST_BACKOFF_MS, MAX_BACKOFF_MS).without_jitter(self.attempts);
     }
 
-    /// Ends the backoff. Even a partial repair shows that another replica has the range.
+    /// Resets the leadership handover backoff after a log repair. Even a partial repair shows that another replica has a copy of the
+    /// damaged range.
     pub(super) fn repaired(&mut self, is_complete: bool) {
         self.attempts = 0;
         self.failed_repairs = 0;
@@ -140,8 +146,8 @@ impl Partition {
         (!state.log.damage().is_empty()).then_some(Impairment::Damaged)
     }
 
-    /// Starts to leave the ISR, if that is due. A leader refuses acks=1 from now on. Returns the log end offset, which the followers
-    /// should reach first.
+    /// Starts leaving the ISR, unless a backoff applies. A leader rejects acks=1 appends from now on. Returns the log end offset, which
+    /// the followers should reach before leadership moves.
     #[must_use]
     pub fn begin_handover(&self, impairment: Impairment) -> Option<Offset> {
         let (mut state, now_ms) = (self.state(), self.now_ms());

@@ -1,6 +1,7 @@
 //! Finding damage in a partition's log: after a failed read, by the scrub, and when a follower makes no progress.
 //!
-//! Known damage is never served. A leader then hands the partition over (`handover.rs`), and a follower repairs it (`refetch.rs`).
+//! Batches known to be damaged are never served. A leader with a damaged log gives up leadership (`handover.rs`), and a follower fetches
+//! the damaged range again (`refetch.rs`).
 
 use std::io::ErrorKind;
 
@@ -9,7 +10,7 @@ use headwater_log::{AsideKind, Damage, Inspection, LogError, SetAside, Verificat
 
 use super::{Partition, State};
 
-/// Bytes that an inspection verifies between checks of the partition's state, when a reader waits for it.
+/// While a reader waits for a log integrity check, the partition's state is rechecked each time this many bytes have been verified.
 const STEP_BYTES: u64 = 16 << 20;
 
 /// The scrub of one closed segment.
@@ -29,8 +30,8 @@ impl SegmentScrub {
     }
 }
 
-/// Followers that repeat a fetch although the leader has more. The protocol has no other way for a follower to report that it cannot
-/// append what it got.
+/// Tracks followers that fetch the same offset repeatedly although the leader has more records. The protocol has no other way for a
+/// follower to report that it cannot append the fetched batches.
 #[derive(Default)]
 pub(super) struct Stalls(Vec<(NodeId, Offset, u32)>);
 
@@ -70,7 +71,7 @@ impl Partition {
         files
     }
 
-    /// Whether the scrub has anything to read.
+    /// Whether the log has segments other than the active one, which the background scrub can verify.
     #[must_use]
     pub fn has_closed_segments(&self) -> bool {
         self.state().log.segment_count() > 1
@@ -128,7 +129,8 @@ impl Partition {
         state.log.recreate_file(&scrub.inspection)
     }
 
-    /// Fails if batches before `offset` are missing and another replica may have them. A search by timestamp could not see them.
+    /// Fails if batches before `offset` are missing and another replica may have them, because a timestamp lookup would overlook their
+    /// records.
     pub(super) fn check_complete_before(&self, offset: Offset) -> Result<(), LogError> {
         let missing = self.damage().into_iter().find(|it| it.is_missing() && it.offsets.start < offset);
         missing.filter(|_| !self.is_alone()).map_or(Ok(()), |damage| Err(LogError::Damaged(Box::new(damage))))
@@ -167,15 +169,16 @@ impl Partition {
                 Err(_) => return false,
             }
         }
-        // If the batches are valid, the error came from an index entry that does not point at a batch boundary.
+        // Stop trusting the segment's indexes: if its batches are valid, the read error came from an index entry that does not point at a
+        // batch boundary.
         scrub.inspection.distrust_indexes();
         true
     }
 }
 
 impl State {
-    /// Fails if a leader epoch that ended at `end` may be unknown only because its batches are missing. Reporting a divergence would
-    /// make a follower truncate its copy of them.
+    /// Fails if a range of missing batches ends at `end` and there are other replicas. A follower's leader epoch may then be unknown here
+    /// only because of that loss, and reporting a divergence would make the follower truncate its copy of those batches.
     pub(super) fn check_epochs_known(&self, end: Offset) -> Result<(), LogError> {
         let missing = self.log.damage().into_iter().find(|it| it.is_missing() && it.offsets.end == end);
         missing

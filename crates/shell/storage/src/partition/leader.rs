@@ -1,6 +1,7 @@
 //! A leader's tracking of its followers, and its ISR proposals. The logic is in `core/replica`.
 //!
-//! A partition with one replica has no such state: its records are committed as soon as they are synced or, in memory mode, appended.
+//! A partition with one replica needs no follower tracking: its records are committed as soon as they are synced or, in memory mode,
+//! appended.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,7 +20,7 @@ pub type EligibleBrokers = Arc<BTreeMap<NodeId, i64>>;
 /// The state of a leader with followers.
 pub(super) struct LeaderState {
     rules: Leader,
-    /// The offset below which the local log meets the durability of acks=all.
+    /// The offset below which the leader's own records are durable enough to count for acks=all.
     held: Offset,
     eligible: EligibleBrokers,
     now_ms: i64,
@@ -37,7 +38,7 @@ impl LeaderState {
         self.rules.is_under_min_isr()
     }
 
-    /// Records that the local log meets the durability of acks=all below `held`, and returns the new high watermark.
+    /// Records that the leader's own records below offset `held` are durable enough for acks=all, and returns the new high watermark.
     pub(super) fn advance(&mut self, log_end: Offset, held: Offset) -> Offset {
         self.held = self.held.max(held);
         self.rules.appended(log_end, self.held);
@@ -142,8 +143,8 @@ impl Partition {
         Ok(wakes)
     }
 
-    /// Returns the low watermark and, if it is below `start`, a receiver that signals when it gets there. Only replicas on the brokers
-    /// `at_work` count, because it is unknown when the others will delete.
+    /// Returns the low watermark and, if it is below `start`, a receiver that is notified when it reaches `start`. Only replicas on the
+    /// brokers in `at_work` count, because it is unknown when the others will delete their records.
     ///
     /// # Errors
     /// The partition is offline, or this node is not its leader.
@@ -182,7 +183,8 @@ impl Partition {
         leading.now_ms = leading.now_ms.max(now_ms);
         leading.eligible = Arc::clone(eligible);
         let proposal = leading.rules.propose(eligible, now_ms);
-        // An ineligible broker no longer delays DeleteRecords, or the high watermark unless it is in the ISR.
+        // Recompute the high and low watermarks: a fenced or stopping broker no longer delays DeleteRecords, and delays the high
+        // watermark only while it is in the ISR.
         let held = leading.held;
         let mut wakes = state.advance_to(held);
         state.starts_moved(&mut wakes);
@@ -207,7 +209,8 @@ impl Partition {
         }
     }
 
-    /// Starts rejecting acks=1 appends if another replica can lead. Returns the offset that the followers must reach.
+    /// Prepares for shutdown: acks=1 appends are rejected from now on if another replica can become leader. Returns the log end offset,
+    /// which the followers must reach.
     pub fn drain(&self) -> Offset {
         let mut state = self.state();
         state.is_stopping = true;

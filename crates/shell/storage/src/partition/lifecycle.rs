@@ -20,7 +20,8 @@ impl Partition {
         if let Some(leading) = &mut state.leading {
             leading.configure(&settings);
         }
-        // Swap under the lock, because a future replica that replaces the log reads its settings from here.
+        // Replace the settings under the partition's lock, so that a concurrent switch to a future replica does not configure the new log
+        // with stale settings.
         self.settings.swap(Arc::new(settings)).compaction_terms() != terms
     }
 

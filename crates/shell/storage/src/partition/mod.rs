@@ -78,7 +78,8 @@ pub struct Partition {
     pub id: TopicIdPartition,
     /// The partition's log directory, which changes when the partition is moved.
     directory: ArcSwap<LogDirectory>,
-    /// A lock-free copy of the epoch for [`Partition::leader_epoch`]. Appends and reads check the role instead.
+    /// A lock-free copy of the leader epoch for [`Partition::leader_epoch`]. Appends and reads check the partition's leader or follower
+    /// state instead.
     leader_epoch: AtomicI32,
     settings: ArcSwap<PartitionSettings>,
     queue: Mutex<AppendQueue>,
@@ -92,7 +93,8 @@ pub struct Partition {
     /// Held while segments are removed or replaced: by retention, each compaction chunk, and the end of a move. Acquired before all
     /// other locks.
     reshaping: Mutex<()>,
-    /// Held while a follower's log is moved out for truncation, so that the replica cannot become leader with the substitute log.
+    /// Held while a follower's log is truncated outside the state lock, so that the replica cannot become leader while a substitute log
+    /// is installed.
     cutting: Mutex<()>,
 }
 
@@ -100,7 +102,8 @@ struct State {
     log: Log,
     /// Incremented before and after each truncation, so it is odd during one.
     cuts: u64,
-    /// The lowest offset to which the log was truncated since a move last copied from it.
+    /// The lowest offset to which the log was truncated since it was last copied for a move between log directories. The future replica
+    /// must be truncated to match.
     truncated_to: Option<Offset>,
     /// All local records below this offset are also in remote storage; `None` until the remote log metadata has been read.
     tiered_end: Option<Offset>,
@@ -113,7 +116,7 @@ struct State {
     /// The node is about to stop.
     is_stopping: bool,
     sync: SyncState,
-    /// When the oldest record was appended that is not synced, wall clock in milliseconds.
+    /// The append time of the oldest unsynced record, in wall-clock milliseconds.
     unflushed_since_ms: Option<i64>,
     waiters: Waiters,
     /// Transactions that may begin in this partition once the coordinator has verified them.

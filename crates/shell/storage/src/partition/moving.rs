@@ -22,13 +22,14 @@ pub enum Copied {
     Batches(Vec<u8>),
     /// The copy has caught up, or the source log is being truncated.
     Nothing,
-    /// The source log now starts at this offset, after the copy's end.
+    /// The source log now starts at this offset, which is after the future replica's log end offset.
     BeginsAt(Offset),
     /// The records after the copy's end are only in remote storage.
     BeginsAfter(Box<LogPrefix>),
-    /// The source log ends at this offset, before the copy's end.
+    /// The source log ends at this offset, which is before the future replica's log end offset.
     EndsAt(Offset),
-    /// The copy has diverged because of a follower truncation. Holds the end of the last epoch that both logs may have.
+    /// The future replica has diverged because the source log was truncated as a follower. Holds the end of the last leader epoch that
+    /// both logs may share.
     PartsAt(LogEnd),
     /// The partition is offline.
     Closed,
@@ -43,7 +44,7 @@ pub enum Swapped {
 }
 
 impl Partition {
-    /// Batches from `from` on, up to the log's end, for a copy whose last batch is of `last_epoch`.
+    /// Reads batches from offset `from` towards the log end, for a future replica whose last batch has leader epoch `last_epoch`.
     ///
     /// # Errors
     /// I/O errors.
@@ -99,8 +100,9 @@ impl Partition {
         Ok(if bytes.is_empty() { Copied::Nothing } else { Copied::Batches(bytes) })
     }
 
-    /// The offset up to which a copy matches this log: the local end of the copy's last epoch, or the log start offset if that is
-    /// unknown. The epochs of a compacted replica can start too late to show a divergence.
+    /// The offset up to which a future replica matches this log: this log's end offset for the future replica's last epoch, or the log
+    /// start offset if that is unknown. It counts as unknown for a replicated compacted log, whose epochs can start too late to show a
+    /// divergence.
     #[must_use]
     pub fn end_of_copied_epoch(&self, epoch: Option<LeaderEpoch>) -> Offset {
         let state = self.state();
@@ -172,7 +174,8 @@ impl Partition {
         if state.check_open(self).is_err() || state.log.is_claimed() {
             return Ok(Swapped::Refused("the partition is closed or being compacted"));
         }
-        // DeleteRecords does not wait for the switch, and a deletion that was acknowledged must not be undone.
+        // Do not switch to the future replica if the log's offsets have changed: DeleteRecords can run concurrently, and an acknowledged
+        // deletion must not be undone.
         if (state.log.log_start_offset(), state.log.log_end_offset()) != expected {
             return Ok(Swapped::Refused("records were deleted meanwhile"));
         }
@@ -232,7 +235,7 @@ mod tests {
         });
         assert!(matches!(swapped, Ok(Swapped::Refused(_))), "the client was told that they are gone");
         assert_eq!(partition.extent(), (Offset(2), Offset(3)));
-        // The switch succeeds with a copy that has the new log start offset.
+        // The move to another log directory succeeds once the copied log has the new log start offset.
         let to = directory(&runtime, "again");
         let swapped = partition.exchange(&to, || {
             let mut log = log(&to, &settings);

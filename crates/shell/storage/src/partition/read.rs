@@ -15,7 +15,8 @@ use headwater_runtime::sync::oneshot;
 use super::waiters::Waiter;
 use super::{Committed, ParkedFetch, Partition, State};
 
-/// Maximum attempts of a read whose segment is replaced meanwhile. Each failed attempt takes another compaction.
+/// The maximum number of attempts for a read whose segment is replaced concurrently. A retry fails only if another compaction replaces
+/// the segment again.
 const MAX_LOOKS: usize = 8;
 
 /// How far a reader may read.
@@ -25,7 +26,7 @@ pub enum FetchBound {
     HighWatermark,
     /// Up to the last stable offset (`read_committed`).
     LastStable,
-    /// Up to the log's end, committed or not: a coordinator that loads its partition.
+    /// Reads up to the log end offset, including uncommitted records. A coordinator uses this to load its partition.
     LogEnd,
 }
 
@@ -110,7 +111,7 @@ impl PartitionRead {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NotCached;
 
-/// A record that was found by its time, and the epoch of its batch.
+/// The result of a timestamp lookup: the record's timestamp and offset, and the leader epoch of its batch.
 pub type TimestampMatch = Option<(TimestampOffset, LeaderEpoch)>;
 
 /// A partition's current offsets.
@@ -138,7 +139,7 @@ impl Partition {
         self.read_in(ReadMode::MayWait, request, park).expect("only a read that must not wait is not cached")
     }
 
-    /// As [`Partition::read`], with the given [`ReadMode`].
+    /// Reads for a fetch like [`Partition::read`]. The [`ReadMode`] says whether the read may block on the disk.
     ///
     /// # Errors
     /// [`NotCached`] with [`ReadMode::CachedOnly`]: retry on a thread that may block. The fetch may already be parked.
@@ -212,11 +213,11 @@ impl Partition {
             }
             Err(error) if mode == ReadMode::CachedOnly && error.is_not_cached() => return Err(NotCached),
             Err(LogError::Replaced(_)) => None,
-            // The partition moved to another log directory after the read was planned.
+            // Retry the read, because the partition has moved to another log directory since it started.
             Err(_) if !Arc::ptr_eq(&directory, &self.directory()) => None,
-            // The log was truncated after the read was planned.
+            // Retry the read, because the log was truncated since it started.
             Err(_) if self.state().cuts != cuts => None,
-            // The segment was deleted, and its file renamed, after the read was planned.
+            // Return OFFSET_OUT_OF_RANGE, because the segment was deleted, and its file renamed, during the read.
             Err(_) if self.state().log.log_start_offset() > request.from => {
                 Some(PartitionRead::error(ErrorCode::OffsetOutOfRange))
             }
@@ -241,12 +242,13 @@ impl Partition {
         if mode == ReadMode::CachedOnly {
             return Err(LogError::not_cached(&self.name.to_string()));
         }
-        // A transaction index is missing, as in most logs written by Apache Kafka. Rebuilding it reads a whole segment, which must not
-        // block appends.
+        // Rebuild the missing transaction index outside the partition's lock, because that reads a whole segment and must not block
+        // appends. Most logs written by Apache Kafka lack some.
         let sealed = self.state().log.sealed();
         sealed.aborted_transactions(slice.base_offset, slice.end_offset_bound)?;
         let aborted = self.state().log.aborted_transactions(slice.base_offset, slice.end_offset_bound)?;
-        // If the segment was compacted meanwhile, the log may lack aborted transactions of the old slice.
+        // Retry the read if the segment was compacted meanwhile, because the log may no longer list the aborted transactions of the
+        // batches that were read.
         if plan.is_outdated(slice) { Err(LogError::Replaced(self.name.to_string())) } else { Ok(aborted) }
     }
 
@@ -297,7 +299,7 @@ impl Partition {
         self.search_times(|search| search.offset_for_timestamp(timestamp_ms))
     }
 
-    /// The record with the largest timestamp; of several the first. May wait for the disk.
+    /// The first record that has the log's largest timestamp. May block on the disk.
     ///
     /// # Errors
     /// As [`Partition::offset_for_timestamp`].
@@ -305,7 +307,7 @@ impl Partition {
         self.search_times(TimeSearch::max_timestamp)
     }
 
-    /// Searches without the lock, so that appends do not wait for a reader's disk I/O.
+    /// Runs a timestamp lookup without the partition's lock, so that appends do not wait for its disk I/O.
     fn search_times(
         &self,
         find: impl Fn(&TimeSearch) -> Result<TimestampMatch, LogError>,
@@ -393,7 +395,7 @@ impl Partition {
     pub(super) fn read_failed(&self, error: &ReadError) -> ErrorCode {
         match error {
             ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
-            // The damage was already logged when it was found.
+            // Do not log a read of a known damaged range: the damage was logged when it was found.
             ReadError::Log(LogError::Damaged(_)) => {
                 self.count_failed_fetch();
                 self.state().damage_error(self.now_ms())
@@ -429,7 +431,8 @@ impl State {
             high_watermark,
             last_stable_offset,
             log_start_offset,
-            // `unsynced` is false if the records wait only for followers or, on a follower, for the leader's high watermark.
+            // Report `unsynced` only if uncommitted records wait for the leader's own disk sync, not if they wait for replication or this
+            // replica is a follower.
             unsynced: self.log.log_end_offset() > high_watermark
                 && request.bound != FetchBound::LogEnd
                 && self.leader.is_none()

@@ -1,7 +1,7 @@
 //! Fetches of a follower that start below its log end.
 //!
-//! The leader takes the fetch offset for the follower's log end, so such a fetch understates what the follower holds. That can
-//! delay the high watermark for one round, and never adds the follower to the ISR.
+//! The leader treats the fetch offset as the follower's log end offset, so a fetch below the log end understates the follower's progress.
+//! That can delay the high watermark by one fetch, and never adds the follower to the ISR.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use super::{FollowError, Following, LeaderOffsets, Partition, State};
 
 /// Pause after the last damaged range was fetched without a repair, and between two requests for the leader's log start offset.
 const RETRY_MS: u64 = 5_000;
-/// Pause between two parts of a repair. It lets a normal fetch through, which keeps the follower in the ISR.
+/// The pause between two fetches that repair a damaged log. It allows a normal fetch in between, which keeps the follower in the ISR.
 const CONTINUE_MS: u64 = 50;
 
 /// Why a follower fetches below its log end.
@@ -24,11 +24,11 @@ pub enum Purpose {
     Probe,
     /// The fetch replaces a damaged range of the follower's log.
     Repair,
-    /// The disk is full. The follower stays out of the ISR and only learns which records the leader has deleted.
+    /// The fetch only obtains the leader's log start offset, because the follower's disk is full. The follower stays out of the ISR.
     LogStart,
 }
 
-/// A fetch below the log end.
+/// A follower's fetch of offsets below its own log end offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refetch {
     /// The reason for the fetch.
@@ -42,11 +42,13 @@ pub struct Refetch {
 /// A follower's progress in checking and repairing its log against the leader's, in one leader epoch.
 #[derive(Default)]
 pub(super) struct Reconciliation {
-    /// The evidence that this log matches the leader's; `None` until the leader has responded without a divergence.
+    /// The result of checking that this log is a prefix of the leader's, with the leader epoch; `None` until the leader has responded
+    /// without a diverging epoch.
     proof: Option<(LeaderEpoch, Proof)>,
-    /// No repair or log start fetch is due before this monotonic time.
+    /// The earliest monotonic time for the next fetch that repairs the log or requests the leader's log start offset.
     not_before_ms: u64,
-    /// Refetches that achieved nothing. After each, the next damaged range is tried: the leader may lack only some of them.
+    /// The number of fetches that failed to repair the log. After each, the next damaged range is tried, because the leader may lack only
+    /// some ranges.
     failures: usize,
 }
 
@@ -55,7 +57,7 @@ impl Reconciliation {
         self.proof.filter(|(known, _)| *known == epoch).map(|(_, proof)| proof)
     }
 
-    /// Forgets that the log matched the leader's, so that they are compared again after a truncation.
+    /// Discards the confirmation that this follower's log matches the leader's, so that the logs are compared again after a truncation.
     pub(super) fn forget_proof(&mut self) {
         self.proof = None;
     }
@@ -74,7 +76,8 @@ impl State {
 }
 
 impl Partition {
-    /// The follower's next step if it must not fetch from its log end.
+    /// Decides whether the follower must pause or fetch below its log end offset, because its disk is full or its log needs verification
+    /// or repair. `None` means a normal fetch.
     pub(super) fn refetch(&self, state: &State, epoch: LeaderEpoch) -> Option<Following> {
         let log_start_offset = state.log.log_start_offset();
         let below = |purpose, offset| Following::Below(Refetch { purpose, offset, log_start_offset });
@@ -86,7 +89,7 @@ impl Partition {
         }
         match state.reconciliation.proof(epoch)? {
             Proof::Probe => Some(below(Purpose::Probe, state.log.log_end_offset() + -1)),
-            // Only a log that is a prefix of the leader's can take batches from it.
+            // Repair damaged ranges from the leader only once this log is known to be a prefix of the leader's.
             Proof::Proven => {
                 let offsets = state.repair_offsets();
                 let offset = offsets[state.reconciliation.failures.checked_rem(offsets.len())?];
@@ -132,7 +135,8 @@ impl Partition {
             state.reconciliation.proof = Some((epoch, proof));
             return Ok(proof == Proof::Proven);
         }
-        // DeleteRecords can leave the high watermark inside a batch. That batch is committed, and stays.
+        // Round the high watermark up to a batch boundary. DeleteRecords can leave it inside a batch, which is committed and must not be
+        // truncated.
         let boundary = state.log.batch_boundary(tail.high_watermark);
         if boundary.as_ref().is_ok_and(|boundary| *boundary >= end.offset) {
             state.reconciliation.proof = Some((epoch, Proof::Proven));
@@ -145,7 +149,7 @@ impl Partition {
         self.truncate_as_follower(epoch, offset, now_ms).map(|()| false)
     }
 
-    /// Deletes the records that the leader has deleted, as far as they are committed here.
+    /// Advances the log start offset to the leader's, but not beyond the local high watermark.
     ///
     /// # Errors
     /// [`FollowError::Outdated`].
@@ -157,7 +161,7 @@ impl Partition {
         }
         state.follow_log_start();
         if state.reconciliation.proof(epoch) == Some(Proof::Probe) {
-            // The leader may have deleted the offset that was to be probed.
+            // Restart the comparison with the leader's log, because the leader may have deleted the record that was to be compared.
             state.reconciliation.forget_proof();
         }
         Ok(())
@@ -198,7 +202,7 @@ impl Partition {
             }
         }
         self.state().rejoin.progressed(self.now_ms());
-        // This undoes `postpone_refetch`, which precedes every repair.
+        // The repair made progress, so undo the backoff and the failure count that `postpone_refetch` applies before every attempt.
         let reconciliation = &mut self.state().reconciliation;
         reconciliation.not_before_ms = self.now_ms() + CONTINUE_MS;
         reconciliation.failures = reconciliation.failures.saturating_sub(1);

@@ -74,7 +74,7 @@ impl Partition {
                 Ok(()) => {
                     tracing::info!(dir = %directory.path, %file, bytes, "deleted a file that was set aside")
                 }
-                // The next startup deletes the file.
+                // Only log the failed deletion, because the next startup deletes the file.
                 Err(error) => {
                     tracing::warn!(dir = %directory.path, %file, %error, "cannot delete a file that was set aside")
                 }

@@ -58,7 +58,7 @@ impl Partition {
         let epoch = registration.leader_epoch;
         let leads = registration.leader == node;
         let (settings, now_ms) = (self.settings.load(), self.directory().committer.now().as_millis() as i64);
-        // Only a leader must wait for a running truncation, because it needs the log immediately.
+        // When becoming leader, wait for any running truncation, because a leader needs the log immediately. A follower need not wait.
         let _whole = leads.then(|| lock(&self.cutting));
         let mut state = self.state();
         self.leader_epoch.store(if leads { epoch.0 } else { LeaderEpoch::NONE.0 }, Ordering::Release);
@@ -66,7 +66,7 @@ impl Partition {
         let min_isr = usize::try_from(settings.topic.min_insync_replicas).unwrap_or(1);
         state.rejoin.registered(node, registration, min_isr, now_ms.cast_unsigned());
         match state.role {
-            // The partition's registration has changed, but not its leader or leader epoch.
+            // This node stays leader in the same epoch: apply the new replicas and ISR, and recompute the high watermark.
             Role::Leader { epoch: known, .. } if leads && known == epoch => {
                 state.lead_replicas(node, registration, &settings, now_ms);
                 let held = self.held_end(&state);
@@ -86,7 +86,7 @@ impl Partition {
                 let epoch_start = latest.map_or(Offset::ZERO, |latest| latest.start_offset);
                 (state.leader, state.leading) = (None, None);
                 state.lead_replicas(node, registration, &settings, now_ms);
-                // Commit waiters keep waiting, because their records are still in the log.
+                // Becoming leader fails no requests that wait for a commit, because their records are still in the log.
                 let _ = state.assume(Role::Leader { epoch, epoch_start });
                 let held = self.held_end(&state);
                 state.advance_to(held)
@@ -113,7 +113,8 @@ impl Partition {
         }
     }
 
-    /// The offset below which the local log meets the durability of acks=all.
+    /// The end of the records that this replica counts as stored for acks=all: the synced offset if acknowledgements require a sync,
+    /// otherwise the log end offset.
     fn held_end(&self, state: &State) -> Offset {
         if self.settings.load().acks_on_disk() {
             state.log.durable_offset()
@@ -135,7 +136,7 @@ impl State {
             self.role = role;
         }
         match self.role {
-            // Commit waiters keep waiting, because their records are still in the log.
+            // On a leader, requests that wait for a commit keep waiting, because their records are still in the log.
             Role::Leader { .. } => Wakes::default(),
             Role::Follower { .. } => self.waiters.failed(ErrorCode::NotLeaderOrFollower),
             Role::Offline { why } => self.waiters.failed(why),

@@ -64,7 +64,7 @@ pub fn log(directory: &LogDirectory, settings: &PartitionSettings) -> Log {
 /// The ID of the local node in tests.
 pub const NODE: NodeId = NodeId(1);
 
-/// A registration of a partition whose one replica is [`NODE`]'s.
+/// The metadata of a partition whose only replica is on [`NODE`].
 #[must_use]
 pub fn registration(leader: NodeId, epoch: i32) -> Registration {
     Registration {

@@ -96,8 +96,8 @@ impl PartitionSettings {
     #[must_use]
     pub fn log_config(&self) -> LogConfig {
         let topic = &self.topic;
-        // Without the `delete` cleanup policy, retention removes only segments below the log start offset. The writer of a
-        // copy sets that offset.
+        // Disable time and size retention without the `delete` cleanup policy, and for a `headwater.copy` topic, whose writer sets the
+        // log start offset. Only segments below that offset are then removed.
         let unless_kept = |limit| if topic.cleanup_delete && !topic.headwater_copy { limit } else { -1 };
         let segment_bytes = u32::try_from(topic.segment_bytes).unwrap_or(u32::MAX);
         // The active segment is never compacted, so it must roll within `max.compaction.lag.ms`.

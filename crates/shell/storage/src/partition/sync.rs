@@ -17,7 +17,7 @@ impl SyncedLog for Partition {
     fn sync(self: Arc<Self>, committer: &Arc<Committer>) {
         match &mut self.state().sync {
             waiting @ (SyncState::Lazy | SyncState::Queued) => *waiting = SyncState::Syncing,
-            // Another queue entry has already synced this partition, or is syncing it now.
+            // Skip the sync: another entry in the committer's queues has already synced this partition, or is syncing it now.
             SyncState::Clean | SyncState::Syncing | SyncState::SyncingMore { .. } => return,
         }
         let _syncing = self.syncing();
@@ -39,14 +39,15 @@ impl SyncedLog for Partition {
 }
 
 impl Partition {
-    /// Plans a data sync. `None` for a closed log, which has no waiters and whose directory may have been renamed.
+    /// Collects the unsynced log data for the next sync. `None` for a closed log, which has no waiting requests and whose directory may
+    /// have been renamed.
     fn plan_sync(&self) -> Option<Result<SyncPlan, LogError>> {
         let mut state = self.state();
         if state.is_offline() {
             state.sync = SyncState::Clean;
             return None;
         }
-        // The plan also covers appends that arrived while this sync waited for a checkpoint.
+        // Reset the state to `Syncing`, because this sync also covers the appends that arrived while it waited for a checkpoint.
         state.sync = SyncState::Syncing;
         Some(state.log.dirty(SyncKind::Data))
     }
@@ -68,7 +69,8 @@ impl Partition {
         let mut state = self.state();
         let more = std::mem::replace(&mut state.sync, SyncState::Clean);
         if let Err(why) = state.check_open(self) {
-            // Another sync in this log directory failed, so this one's success cannot be trusted.
+            // Fail the waiting requests if the partition went offline. After another sync in the log directory has failed, this sync's
+            // success cannot be trusted.
             return state.waiters.failed(why);
         }
         state.log.mark_durable(plan);
@@ -79,7 +81,7 @@ impl Partition {
         state.now_durable()
     }
 
-    /// Starts the first sync, if opening the log found something to sync.
+    /// Schedules a sync if the newly opened log has unsynced records.
     pub(super) fn sync_what_was_found(self: &Arc<Self>) {
         let mut state = self.state();
         if state.log.durable_offset() < state.log.log_end_offset() {
@@ -108,7 +110,7 @@ impl Partition {
         };
         if let Err(error) = self.run(&plan) {
             if !error.is_passing() {
-                // Go offline immediately, so that no other thread syncs these files again.
+                // Take the log directory offline immediately after a failed sync, so that no other thread syncs these files again.
                 self.directory().fail(&format!("a sync failed: {error}"));
             }
             return Err(error);

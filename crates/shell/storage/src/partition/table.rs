@@ -1,6 +1,6 @@
 //! Which partitions this node has, by name and by id.
 //!
-//! Written by the metadata's subscriber alone, read by every request; a reader holds the lock for a look-up only.
+//! Only the metadata subscriber writes the partition table. Every request reads it, and holds the lock only for the lookup.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
@@ -95,7 +95,7 @@ impl PartitionTable {
         let mut tables = self.tables.write().unwrap_or_else(PoisonError::into_inner);
         let topic = tables.by_id.remove(&id)?;
         topic.partitions.iter().flatten().for_each(|partition| tables.gone += partition.counts());
-        // The name may belong to a new topic already.
+        // Remove the name's entry only if it still has this topic ID, because a new topic may have reused the name.
         if tables.by_name.get(&topic.name).is_some_and(|named| named.id == id) {
             tables.by_name.remove(&topic.name);
         }

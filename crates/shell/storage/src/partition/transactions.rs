@@ -84,7 +84,8 @@ impl Verifications {
         }
     }
 
-    /// Invalidates all verifications when the log skips batches, because any of them may have been a marker.
+    /// Invalidates all pending transaction verifications. Called when the log skips batches, because a skipped batch may have been a
+    /// marker that ended a transaction.
     pub(super) fn end_all(&mut self) {
         self.by_producer.clear();
     }
@@ -92,7 +93,8 @@ impl Verifications {
     /// Ends a producer's verification after its batch or marker was appended.
     pub(super) fn written(&mut self, written: TransactionalBatch) {
         let entry = self.by_producer.get(&written.producer);
-        // Under transaction version 2, a marker has the epoch of the next transaction, whose verification may already have started.
+        // Keep a verification whose producer epoch equals the marker's. Under transaction version 2, a marker has the epoch of the next
+        // transaction, whose verification may already have started.
         let is_of_the_one_before =
             |entry: &Entry| written.is_marker && entry.epoch_of_its_own && entry.epoch == written.epoch;
         if !entry.is_some_and(is_of_the_one_before) {
@@ -138,7 +140,8 @@ impl State {
         entry.is_some_and(|entry| entry.transaction_first_offset.is_some() && entry.epoch == epoch)
     }
 
-    /// Whether the log knows which sequence comes next in the batch's epoch, and refuses others by itself.
+    /// Whether the log's producer state has a sequence number for the batch's producer epoch, so that the normal sequence check rejects
+    /// out-of-order batches.
     fn knows_sequence(&self, batch: TransactionalBatch) -> bool {
         let entry = self.log.producers().get(batch.producer);
         entry.is_some_and(|entry| entry.epoch == batch.epoch && !entry.batches().is_empty())

@@ -27,8 +27,8 @@ pub enum Waiter {
     /// A client's producer. Its wait fails if the ISR falls below `min.insync.replicas`.
     #[default]
     Producer,
-    /// A coordinator or a reader, which keeps waiting under min ISR: a coordinator has already applied its records, and they are
-    /// committed when replicas return.
+    /// A coordinator or reader, whose wait does not fail when the ISR falls below `min.insync.replicas`. A coordinator has already
+    /// applied its records, which are committed once replicas return.
     Patient,
 }
 
@@ -65,7 +65,7 @@ impl Wakes {
     /// Wakes all collected waiters.
     pub fn wake(self) {
         for (sender, result) in self.producers {
-            // The waiter may have given up.
+            // Ignore a send error: the request may have stopped waiting.
             let _ = sender.send(result);
         }
         for fetch in self.fetches {
@@ -75,7 +75,7 @@ impl Wakes {
 }
 
 impl Waiters {
-    /// True if a consumer waits to read what is appended.
+    /// Whether a consumer's fetch is waiting for new records.
     #[must_use]
     pub fn has_fetches(&self) -> bool {
         self.fetches.iter().any(|fetch| !fetch.of_replica)
@@ -101,7 +101,8 @@ impl Waiters {
         receiver
     }
 
-    /// Waits until everything below `end` is synced here and committed; in memory mode neither follows from the other.
+    /// Waits until all records below `end` are both synced locally and committed. Neither implies the other if acks=all does not wait for
+    /// fsync (memory mode).
     pub fn wait_for_flush_and_commit(&mut self, end: Offset, waiter: Waiter) -> oneshot::Receiver<Committed> {
         let (sender, receiver) = oneshot::channel();
         self.flushes_before_commits.push_back(Commit { end, waiter, sender });
@@ -161,7 +162,7 @@ impl Waiters {
         wakes.fetches.extend(self.fetches.extract_if(.., |fetch| fetch.of_replica));
     }
 
-    /// Removes and returns the waiters that this high watermark completes.
+    /// Removes and returns the waiting fetches, and the produce requests that the new high watermark commits.
     pub fn advanced(&mut self, high_watermark: Offset) -> Wakes {
         let reached = self.producers.partition_point(|commit| commit.end <= high_watermark);
         debug_assert!(

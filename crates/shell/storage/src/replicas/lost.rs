@@ -1,4 +1,4 @@
-//! Finds out at startup which replicas have lost records, and whether the broker has all that it has acknowledged.
+//! Detects at startup which replicas have lost records, and whether the broker still has every record that it acknowledged.
 //!
 //! | Found | The replica has lost records |
 //! |---|---|
@@ -10,9 +10,9 @@
 //! | a closed segment that is missing or too short | no: that range is damaged, and is repaired in place |
 //! | a replicated log that cannot be opened because it is corrupt | yes; its files stay until another replica leads |
 //!
-//! The broker reports such a replica to the controller, as being in the directory `LOST`, before it is unfenced. A missing
-//! directory is created only after that, so the evidence survives a crash in between. The real directory is reported when
-//! the replica can no longer be elected cleanly (`roles.rs`).
+//! Before it is unfenced, the broker reports each replica that has lost records to the controller, by assigning it to the `LOST`
+//! directory. A missing partition directory is recreated only afterwards, so the loss is still detected after a crash in between. The
+//! real directory is reported when the replica can no longer be elected cleanly (`roles.rs`).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -33,22 +33,22 @@ pub(crate) struct Losses {
     unreported: BTreeSet<TopicIdPartition>,
     /// Whether any replica has lost records, even one that is its partition's only replica.
     found_any: bool,
-    /// All replicas of the previous process have been checked. Those that come later are new.
+    /// Whether all replicas that existed before the restart have been checked for lost records. Replicas opened afterwards are new.
     is_complete: bool,
-    /// The ids of the directories that were rolled back; `None` before the first metadata.
+    /// The ids of the log directories that were restored from an outdated copy; `None` until the first metadata image has been checked.
     rolled_back: Option<BTreeSet<Uuid>>,
-    /// This process's run number; see `rollback.rs`.
+    /// A counter that increases with each broker start, used to detect log directories restored from an old copy; see `rollback.rs`.
     run: Run,
 }
 
 /// The state of a broker's logs, which it reports to the controller at registration.
 #[derive(Debug)]
 pub struct LogEvidence {
-    /// The id with which the process must register.
+    /// The incarnation id that this broker process must use to register with the controller.
     pub incarnation: Uuid,
-    /// The epoch of the previous process, if all records that it has acknowledged are here. Otherwise −1.
+    /// The broker epoch of the previous process if the logs still have every record that it acknowledged; otherwise −1.
     pub previous_broker_epoch: i64,
-    /// Replicas that must not be elected cleanly before they have caught up.
+    /// The replicas that have lost records, and so must catch up before they are eligible in a clean leader election.
     pub lost: Vec<TopicIdPartition>,
 }
 
@@ -71,7 +71,8 @@ impl Storage {
         LogEvidence { incarnation, previous_broker_epoch: previous_epoch, lost }
     }
 
-    /// Compares the directories with the broker's registration, once, before any log is opened.
+    /// Detects log directories that were restored from an older copy, by comparing them with the broker's registration. Runs once, before
+    /// any log is opened.
     pub(super) fn detect_rollbacks(&self, image: &Image) {
         planted!(self.runtime.planted(), RollbackIgnored, return);
         let config = self.config();
@@ -83,7 +84,8 @@ impl Storage {
         for (directory, clean_epoch) in self.data.with_clean_epochs() {
             if registration.is_some_and(|it| is_rolled_back(directory, clean_epoch, it)) {
                 tracing::error!(dir = %directory.path, "the log directory is older than the broker's last run; its replicas count as lost");
-                // Persist the rollback, because startup removes the clean shutdown marker, which may be its only evidence.
+                // Record on disk that the directory was restored from an old copy, because startup removes the clean shutdown marker,
+                // which may be the only evidence.
                 Run::ROLLED_BACK.store(directory);
                 rolled_back.insert(directory.id);
             }
@@ -95,7 +97,7 @@ impl Storage {
         lock(&self.losses).rolled_back.as_ref().is_some_and(|ids| ids.contains(&directory))
     }
 
-    /// Chooses this process's run number, and stores it in the directories that are up to date.
+    /// Increments the counter of broker starts, and stores it in each log directory that was not restored from an older copy.
     async fn begin_run(&self, image: &Image) -> Run {
         let registration = image.cluster.broker(self.config().node_id);
         let registered = registration.and_then(|it| Run::of_incarnation(it.incarnation_id));
@@ -106,7 +108,8 @@ impl Storage {
         run
     }
 
-    /// Stores the current run number in the rolled-back directories. Call it once the controller has committed their losses.
+    /// Stores the current broker start counter in the log directories that were restored from an old copy. Call it once the controller
+    /// has committed their replicas as lost.
     pub async fn rollbacks_reported(&self) {
         self.store_run(|directory| self.is_rolled_back(directory)).await;
     }
@@ -119,12 +122,13 @@ impl Storage {
         }
     }
 
-    /// Records that the metadata now includes the losses in [`LogEvidence::lost`].
+    /// Clears the list of unreported lost replicas ([`LogEvidence::lost`]) once the cluster metadata includes them.
     pub fn losses_reported(&self) {
         lock(&self.losses).unreported.clear();
     }
 
-    /// This broker's registered epoch, if the incarnation mark files of all log directories cover it.
+    /// This broker's registered epoch, if the incarnation marker file in every log directory shows that all records acknowledged under
+    /// that registration are on disk.
     fn marked_epoch(&self, image: &Image) -> Option<i64> {
         planted!(self.runtime.planted(), EmptyLastLeaderElected, return None);
         let registration = image.cluster.broker(self.config().node_id)?;

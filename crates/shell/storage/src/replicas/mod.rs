@@ -31,7 +31,7 @@ pub(crate) use lost::Losses;
 
 pub struct Replicas {
     storage: Arc<Storage>,
-    /// Whether the last image had the registration of this process.
+    /// Whether the last applied metadata image contained this process's broker registration.
     was_registered: bool,
 }
 
@@ -56,7 +56,8 @@ impl Replicas {
             // Retry the logs that could not be opened: once the broker is registered, a damaged log may be replaced.
             let (topics, _) = self.storage.partitions.topics();
             touched.extend(topics.iter().filter(|topic| topic.unopened() > 0).map(|topic| topic.id));
-            // The previous process may have reported a loss and ended before it reported the replica's new directory.
+            // Also reprocess topics whose local replica is assigned to `LOST`: the previous process may have exited after reporting the
+            // loss, but before reporting the replica's new directory.
             let has_lost_replica = |id: &Uuid| {
                 let mut partitions = image.topics.by_id(*id).into_iter().flat_map(|topic| topic.partitions());
                 partitions.any(|(_, state)| state.directory(self.node_id()) == Some(directory::LOST))

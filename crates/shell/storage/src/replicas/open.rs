@@ -29,7 +29,7 @@ struct Opening {
     is_replicated: bool,
     /// Whether the log may be discarded: another replica leads, and this one cannot be elected cleanly until it has caught up.
     is_replaceable: bool,
-    /// The log is compared with its checkpoints (`lost.rs`).
+    /// Whether to compare the log with its checkpoints to detect lost records (`lost.rs`).
     is_checked: bool,
 }
 
@@ -97,7 +97,8 @@ impl Replicas {
                         .data
                         .place_differs(DirectoryAssignment { partition: id, directory: directory.id });
                 }
-                // Before it has registered, the node's metadata may not show the latest role of its previous process.
+                // Never discard a log before the broker has registered, because until then its metadata may not show the replica's latest
+                // role before the restart.
                 let is_replaceable = is_registered && is_replaceable(state, node);
                 openings.push(Opening {
                     name,
@@ -175,7 +176,8 @@ fn open(storage: &Storage, opening: Opening, now_ms: i64) -> Option<(TopicIdPart
             directory.replica_went();
             let exists = |source: &std::io::Error| source.kind() == std::io::ErrorKind::AlreadyExists;
             if !known.has_folder && matches!(&error, LogError::Io { source, .. } if exists(source)) {
-                // The existing directory was already reported as an error, and stays unchanged.
+                // Skip the partition without logging: the conflict with an existing directory was already reported, and that directory
+                // stays unchanged.
                 return None;
             }
             tracing::error!(partition = %name, %error, "cannot open the log; the partition is offline");
@@ -191,11 +193,12 @@ fn open(storage: &Storage, opening: Opening, now_ms: i64) -> Option<(TopicIdPart
 fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, RecoveryReport), LogError> {
     let Opening { name, id, directory, known, settings, .. } = opening;
     let Opening { is_replicated, is_replaceable, .. } = *opening;
-    // A replica that kept the records after a lost write would fetch from their end, and never fill the gap.
+    // Where possible, make recovery after a power loss truncate at the first gap between segments. A follower that kept the records after
+    // a lost write would fetch from their end, and never fill the gap.
     let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
     let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
     let folder = name.to_string();
-    // A log that could not be opened left its directory as it was; a later leader epoch tries again.
+    // Also check the disk for the partition's directory: it remains after a failed open, which a later leader epoch retries.
     let has_folder = known.has_folder || directory.disk.exists(&folder).unwrap_or(false);
     if has_folder && !known.has_folder {
         check_spelling(directory, &folder)?;
@@ -215,9 +218,11 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
     };
     if has_folder {
         match open_existing(opening, &context) {
-            // The directory belongs to a deleted topic of the same name, whose deletion did not reach the disk.
+            // Rename the directory as a stray and create a new log: it belongs to a deleted topic of the same name, whose deletion did
+            // not reach the disk.
             Err(LogError::InconsistentTopicId { found, .. }) => replace_stray(found),
-            // Records without a topic ID were never synced, and may be from an earlier topic (`LogManager.isStrayKraftReplica`).
+            // Treat a replicated log that has records but no topic ID as a stray: its records were never synced, and may be from an
+            // earlier topic (`LogManager.isStrayKraftReplica`).
             Ok((log, _)) if is_replicated && log.lacks_topic_id() && log.log_end_offset() > Offset::ZERO => {
                 drop(log);
                 if opening.is_checked && opening.checkpoint() > Offset::ZERO {
@@ -232,7 +237,7 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
                     create()
                 })
             }
-            // Report the loss: as leader this replica could serve nothing, and would keep the others from being elected.
+            // Report the corrupt replica as lost: as leader it could serve nothing, and would keep the other replicas from being elected.
             Err(error @ LogError::Corrupt { .. }) if opening.is_checked && is_replicated => {
                 storage.note_loss(name, *id, is_replicated, Loss::Corrupt);
                 Err(error)
@@ -251,7 +256,8 @@ fn open_existing(opening: &Opening, context: &OpenContext) -> Result<(Log, Recov
         Log::open(Arc::clone(&directory.disk), &name.to_string(), settings.log_config(), context)
     };
     match open(context) {
-        // If the active segment was truncated inside a batch, a recovery keeps the batches before it.
+        // Retry with log recovery despite the clean shutdown. If the active segment was truncated inside a batch, recovery keeps the
+        // preceding batches.
         Err(LogError::Corrupt { .. }) if context.clean_shutdown && !opening.is_replicated => {
             open(&OpenContext { clean_shutdown: false, ..*context })
         }
@@ -259,7 +265,8 @@ fn open_existing(opening: &Opening, context: &OpenContext) -> Result<(Log, Recov
     }
 }
 
-/// Compares the end of a log with the checkpoints. The only replica of a partition continues after the offsets that it has lost.
+/// Detects lost records by comparing the log end offset with the checkpoints. An unreplicated partition skips the lost offsets, so that
+/// they are not reused.
 fn check_for_losses(
     storage: &Storage,
     opening: &Opening,
@@ -278,7 +285,8 @@ fn check_for_losses(
     } else if is_checked && report.lost_active_segment && !known.clean {
         storage.note_loss(&opening.name, id, is_replicated, Loss::ActiveSegment);
         if !is_replicated {
-            // The end of the loss is unknown. Recording its start keeps it reported until an operator accepts it.
+            // The lost active segment's end offset is unknown, so record only its start. The loss then stays reported until an operator
+            // accepts it.
             log = log.skip_lost_end(found, now_ms)?;
         }
     }
@@ -299,7 +307,8 @@ fn recreate_lost_directory(opening: &Opening) -> Result<bool, LogError> {
     }
     let disk = &*opening.directory.disk;
     let path = opening.name.to_string();
-    // After a crash in a deletion, the checkpoints may be those of an earlier topic with this name.
+    // Do not recreate the directory after a crash during a deletion, because the checkpoints may belong to an earlier topic with this
+    // name.
     let dir::Subdirectories { deleting, stray, .. } = dir::scan(disk)?;
     if !opening.known.clean && deleting.iter().chain(&stray).any(|name| name.starts_with(&format!("{path}.")))
     {

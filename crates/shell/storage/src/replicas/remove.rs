@@ -93,7 +93,7 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
     for RemovedPartitions { directory, names, .. } in all.iter().filter(|it| it.directory.failure().is_none())
     {
         if let Err(error) = directory.checkpoints.forget(&*directory.disk, names) {
-            // On a full disk the stale entries stay, and are removed before a partition of that name is created.
+            // A full disk is tolerated: the stale checkpoint entries are then removed before a partition of the same name is created.
             directory.checkpoint_failed(&error, "forgetting the checkpoints of a deleted topic");
         }
     }

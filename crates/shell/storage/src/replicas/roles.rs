@@ -62,13 +62,14 @@ impl Replicas {
         });
     }
 
-    /// Whether a replica assigned to the `LOST` directory may report its real directory again. Until another replica leads, `LOST`
-    /// marks this one as empty for an unclean election, and is all that keeps Apache Kafka's controller from electing it cleanly.
+    /// Whether a replica assigned to the `LOST` directory may report its real log directory again. Until another replica leads, it must
+    /// stay in `LOST`: that marks it as empty in an unclean election, and nothing else stops Apache Kafka's controller from electing it
+    /// cleanly.
     fn may_leave_lost_directory(&self, registration: &Registration) -> bool {
         let node = self.node_id();
         match registration.directory(node) {
             Some(directory::LOST) => is_replaceable(registration, node) || !self.is_replicated(registration),
-            // An unclean election has chosen this replica, and left the choice of directory to the broker.
+            // Report the real log directory if an unclean election has made this replica the leader and left its directory unassigned.
             Some(directory::UNASSIGNED) => {
                 registration.leader == node
                     && registration.leader_recovery_state == LeaderRecoveryState::Recovering
@@ -77,7 +78,8 @@ impl Replicas {
         }
     }
 
-    /// Whether the image has this process's registration. Any leadership from then on has a new leader epoch.
+    /// Whether the metadata image contains this process's broker registration. Once it does, any partition that the broker leads has a
+    /// newer leader epoch than in the previous process.
     pub(super) fn is_registered(&self, image: &Image) -> bool {
         image.cluster.broker(self.node_id()).is_some_and(|broker| broker.epoch == self.storage.broker_epoch())
     }

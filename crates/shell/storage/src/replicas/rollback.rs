@@ -1,10 +1,11 @@
 //! Detects a log directory that was restored from a copy that is older than the broker's last registration.
 //!
-//! Such a directory is consistent in itself, so the evidence has to come from the controller. Each process has a *run number*, one
-//! above the last. It stores the number in every log directory, and then registers with an incarnation id that contains it. A directory
-//! with a lower number than the registration has missed a run.
+//! A restored log directory is internally consistent, so detecting it needs the controller. Each broker start increments a *run number*,
+//! stores it in every log directory, and then registers with an incarnation id that contains it. A directory with a lower number than the
+//! registration predates that start.
 //!
-//! Apache Kafka and earlier releases have no run numbers. After them, the evidence is a clean shutdown marker with an old broker epoch.
+//! Apache Kafka and earlier Headwater releases store no start counter (run number). If one of them ran last, a restored directory is
+//! detected by an old broker epoch in its clean shutdown marker.
 
 use std::io;
 
@@ -18,15 +19,16 @@ use crate::log_directory::LogDirectory;
 const FILE: &str = ".headwater_run";
 const PREFIX: &str = "version=0\nrun=";
 const MAX_BYTES: u64 = 64;
-/// The first 32 bits of an incarnation id whose last 32 bits are a run number.
+/// The 32-bit prefix that marks a broker incarnation id as carrying the node's run number in its last 32 bits.
 const TAG: u128 = 0x4857_5255;
 
-/// A run number, which increases with each start of the broker.
+/// A counter of broker starts, used to detect a log directory that was restored from an older copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Run(u32);
 
 impl Run {
-    /// A run number below that of any process. A rolled-back directory has it until the controller knows of the rollback.
+    /// A start counter below that of any broker start. It is stored in a log directory that was restored from an old copy, until the
+    /// controller has been informed.
     pub(super) const ROLLED_BACK: Run = Run(0);
 
     pub(super) fn next(self) -> Run {
@@ -37,7 +39,7 @@ impl Run {
         (id.0 >> 96 == TAG).then_some(Run(id.0 as u32))
     }
 
-    /// An incarnation id with this number and the middle 64 bits of `random`.
+    /// Builds a broker incarnation id from this start counter and the middle 64 bits of `random`.
     pub(super) fn incarnation(self, random: Uuid) -> Uuid {
         Uuid((TAG << 96) | (random.0 & (u128::from(u64::MAX) << 32)) | u128::from(self.0))
     }
@@ -48,7 +50,8 @@ impl Run {
         text.strip_prefix(PREFIX)?.strip_suffix('\n')?.parse().ok().map(Run)
     }
 
-    /// Stores the run number durably. If that fails, as on a full disk, the old one is deleted, because it would indicate a rollback.
+    /// Durably writes the counter of broker starts to a log directory. If that fails, as on a full disk, the old value is deleted,
+    /// because it would make the directory look restored from an older copy.
     pub(super) fn store(self, directory: &LogDirectory) {
         let disk = &*directory.disk;
         let stored =

@@ -25,7 +25,7 @@ fn run<F: Future<Output = ()> + 'static>(scenario: impl FnOnce(Runtime, Arc<Comm
     let sim = Sim::new(3);
     let node = sim.add_node("node", 1);
     let runtime = sim.start(node, |_| async {});
-    // With one thread, the order of the syncs is the order of the queues.
+    // Use one I/O thread, so that logs are synced in the order in which they are dequeued.
     let committer = Committer::new(runtime.clone(), runtime.io_pool("io", 1, 64).unwrap());
     sim.run_until(scenario(runtime, committer, Order::default()));
 }

@@ -63,7 +63,7 @@ fn high_watermark(partition: &Partition) -> i64 {
     partition.standing().expect("open").high_watermark.0
 }
 
-/// Where the next fetch begins, when everything is synced.
+/// Waits for pending syncs, and returns the follower's next fetch position.
 async fn position(partition: &Arc<Partition>, epoch: i32) -> FollowerPosition {
     loop {
         match partition.following(LeaderEpoch(epoch)) {
@@ -236,7 +236,7 @@ fn a_replicated_batch_invalidates_a_pending_verification() {
         let old = verify(&batch(0));
         follow(&one.partition, 2);
         append(&one, 2, 0, &batch(0), said(0, 0)).expect("appended");
-        // The truncation closes the transaction, as its marker would.
+        // Truncate the transaction's only batch, which ends the open transaction as a transaction marker would.
         one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1).expect("cut");
         sample::lead(&one.partition, 3);
         let verification = verify(&batch(1));
@@ -250,7 +250,8 @@ fn a_replicated_batch_invalidates_a_pending_verification() {
     });
 }
 
-/// The producer abandoned the late batch during a network partition, and has written more batches since.
+/// A delayed batch with an old sequence number must not block the producer's next transaction. The producer abandoned it during a network
+/// partition, and has written more batches since.
 #[test]
 fn a_late_batch_does_not_bar_the_next_transaction() {
     with_one(&[], |one| async move {
@@ -284,7 +285,8 @@ fn a_late_batch_does_not_bar_the_next_transaction() {
     });
 }
 
-/// The first batch failed with a retriable error before it reached this partition, and the second was already in flight.
+/// Simulates a producer whose first batch failed with a retriable error before reaching the partition, while its second batch was already
+/// in flight.
 #[test]
 fn under_transaction_version_2_a_producer_without_state_starts_at_sequence_0() {
     with_one(&[], |one| async move {

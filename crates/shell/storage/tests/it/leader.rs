@@ -196,7 +196,8 @@ fn delete_records_completes_when_all_live_replicas_have_deleted() {
     });
 }
 
-/// The leader epoch can change while a fetch waits for a disk read.
+/// A follower fetch from an earlier leader epoch must not advance the high watermark. The epoch can change while a fetch waits for a disk
+/// read.
 #[test]
 fn a_fetch_of_an_earlier_epoch_commits_nothing() {
     with_one(&[], |one| async move {
@@ -244,7 +245,7 @@ fn follower_fetches_trigger_no_sync_and_unreplicated_records_are_not_unsynced() 
         let replica = Arc::new(ParkedFetch { of_replica: true, ..ParkedFetch::default() });
         one.partition.read(&ReadRequest { bound: FetchBound::LogEnd, ..fetch(0) }, Some(&replica));
         one.append(Acks::Leader).made().await.expect("appended");
-        // No timer for lazy syncs runs here.
+        // The record stays unsynced during the sleep, because this test does not start the background sync timer.
         one.runtime.sleep(Duration::from_secs(1)).await;
         assert!(one.partition.read(&fetch(0), None).unsynced, "only a consumer asks for the sync");
         one.runtime.sleep(Duration::from_secs(1)).await;

@@ -14,7 +14,7 @@ fn a_non_blocking_read_returns_the_same_result_or_not_cached() {
         }
         let (mut cached, mut cold) = (0, 0);
         for round in 0..5 {
-            // The next reads have to open and read the indexes again.
+            // Close the log's files, so that the next reads must open and read the indexes again.
             partition.checkpoint().expect("synced");
             partition.rest();
             for from in (0..200).rev() {

@@ -168,7 +168,8 @@ fn d14_a_missing_directory_is_created_only_when_the_controller_knows_of_the_loss
         let directories = Some(vec![directory::LOST, Uuid(2_001)]);
         node.follow(vec![PartitionChangeRecord { leader: -1, directories, ..change.clone() }.into()]).await;
         assert_eq!(node.folders("/a"), ["t-0"]);
-        // Apache Kafka's controller may keep the replica in the ISR, so its directory is reported only when another replica leads.
+        // The lost replica's new directory must be reported only once another replica leads, because Apache Kafka's controller may keep
+        // the replica in the ISR.
         assert!(now(node.storage.data.placed()).await.is_none());
         node.follow(vec![
             PartitionChangeRecord { leader: OTHER.0, isr: Some(vec![OTHER.0]), ..change }.into(),

@@ -68,7 +68,7 @@ fn waiters_are_redirected_to_the_new_leader() {
 fn a_new_epoch_starts_at_the_log_end_and_an_unchanged_epoch_continues() {
     with_one(&[], |one| async move {
         let append = one.append(Acks::All);
-        // A metadata change that keeps the leader and its epoch.
+        // Apply a metadata change that keeps the leader and its epoch; the pending append must still commit.
         follow(&one, sample::NODE, 1);
         let deadline = one.runtime.now() + Duration::from_secs(5);
         append.committed(&one.runtime, deadline).await.expect("committed");

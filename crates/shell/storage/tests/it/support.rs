@@ -91,7 +91,7 @@ pub struct TestPartition {
 }
 
 impl TestPartition {
-    /// A partition that leads in epoch 1.
+    /// Creates a partition that this node leads in leader epoch 1.
     pub fn new(runtime: Runtime, overrides: &[(&str, &str)]) -> Self {
         let disk = MemDisk::new();
         let pool = |name| runtime.io_pool(name, 2, 64).unwrap();
@@ -158,7 +158,7 @@ impl Node {
         Self { runtime, replicas: Replicas::new(Arc::clone(&storage)), storage, image: Image::default() }
     }
 
-    /// Follows a change of the metadata.
+    /// Applies metadata records to the image and to the node's replicas.
     pub async fn follow(&mut self, records: Vec<MetadataRecord>) {
         let (base, mut changes) = (self.image.clone(), Changes::default());
         for record in &records {

@@ -1,4 +1,4 @@
-//! Which certificates of servers are trusted. Those of the broker's tests are used here too.
+//! Tests of server certificate verification. They reuse the certificates of the broker's tests.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -79,7 +79,8 @@ fn a_session_is_not_resumed_after_a_certificate_has_expired() {
         let clients = (expiring == ALICE).then(|| Clients::new(&terms.authorities, true));
         let mut connector = Connector::with_clock(clock.clone(), &terms);
         if clients.is_some() {
-            // A client that tries to resume, and for which the server's certificate stays valid.
+            // Enable session resumption on the client, and give it the real clock so that it still considers the server's certificate
+            // valid.
             connector = Connector::with_clock(Arc::new(DefaultTimeProvider), &terms);
             Arc::make_mut(&mut connector.config).resumption = rustls::client::Resumption::default();
         }

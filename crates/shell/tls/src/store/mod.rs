@@ -60,7 +60,7 @@ pub(crate) fn read(
     }
 }
 
-/// Why something cannot be decrypted.
+/// Why a key store or a private key cannot be decrypted.
 #[derive(Debug)]
 enum Failed {
     /// The password is wrong.

@@ -20,7 +20,7 @@ use crate::der::{Element, INTEGER, OBJECT_IDENTIFIER, OCTET_STRING, SEQUENCE};
 /// The maximum iteration count for key derivation, as in Java.
 const MAX_ROUNDS: u32 = 5_000_000;
 
-/// A password as it is used in a PKCS12.
+/// A PKCS12 password, in the UTF-8 and UTF-16 encodings that key derivation needs.
 pub(super) struct Password<'a> {
     text: &'a str,
     /// The password in null-terminated UTF-16BE.
@@ -167,18 +167,18 @@ fn decrypted<C: BlockCipher + BlockDecryptMut + KeyInit>(
 ) -> Result<Vec<u8>, Failed> {
     let decryptor = Decryptor::<C>::new_from_slices(key, start).map_err(|_| Failed::Damaged)?;
     let mut bytes = data.to_vec();
-    // A wrong password yields invalid padding.
+    // Report invalid padding after decryption as a wrong password.
     let len = decryptor.decrypt_padded_mut::<Pkcs7>(&mut bytes).map_err(|_| Failed::Password)?.len();
     bytes.truncate(len);
     Ok(bytes)
 }
 
-/// Takes the content of the next element, which has this tag.
+/// Consumes the next DER element, which must have `tag`, and returns its content.
 pub(super) fn part<'a>(bytes: &mut &'a [u8], tag: u8) -> Result<&'a [u8], Failed> {
     Element::read(bytes, tag).map(|element| element.content).ok_or(Failed::Damaged)
 }
 
-/// Takes an object identifier.
+/// Consumes a DER object identifier and returns it in dotted notation.
 pub(super) fn object(bytes: &mut &[u8]) -> Result<String, Failed> {
     dotted(part(bytes, OBJECT_IDENTIFIER)?).ok_or(Failed::Damaged)
 }

@@ -45,7 +45,7 @@ pub(super) fn read(
         Ok(KeyEntry { alias, key, certificates: safes.chain(attributes) })
     };
     let keys = safes.keys.iter().enumerate().map(entry).collect::<Result<_, _>>()?;
-    // Java trusts only the certificates that have its own trust attribute.
+    // As in Java, trust only the certificates that have Java's trust attribute in the PKCS12 store.
     let trusted = safes.certificates.into_iter().filter(|(it, _)| it.is_trusted).map(|(_, it)| it).collect();
     Ok(Contents { keys, trusted })
 }
@@ -79,7 +79,8 @@ impl Key {
         let (algorithm, data) = (part(&mut info, SEQUENCE)?, part(&mut info, OCTET_STRING)?);
         try_password_encodings(password, |password| {
             let key = password.decrypt(algorithm, data)?;
-            // Without a MAC, a wrong password may go undetected until here.
+            // Report a decrypted key that is not a DER sequence as a wrong password. Without a MAC, no earlier check may have detected
+            // it.
             part(&mut &key[..], SEQUENCE).map_err(|_| Failed::Password)?;
             Ok(key)
         })

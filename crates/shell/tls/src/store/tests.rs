@@ -82,7 +82,7 @@ fn stores_are_converted_to_pem_that_plain_rustls_reads() {
     use rustls::pki_types::PrivateKeyDer;
     use rustls::pki_types::pem::PemObject as _;
 
-    // Plain rustls rejects the X.509 v1 certificates in the stores that OpenSSL made.
+    // Test only the `keytool` stores, because plain rustls rejects the X.509 v1 certificates in the stores that OpenSSL made.
     for name in ["keytool.p12", "keytool-ec.p12"] {
         let pem = crate::key_store_as_pem(&store(name), Some("store-secret")).expect(name);
         let key = PrivateKeyDer::from_pem_slice(pem.as_bytes()).expect(name);

@@ -59,7 +59,7 @@ fn text(attribute: &AttributeTypeAndValue<'_>) -> Option<String> {
         units.collect()
     };
     match attribute.attr_value().tag() {
-        // Decode these string types as Latin-1, as OpenSSL does.
+        // Decode Teletex, General and Visible strings as Latin-1, as OpenSSL does.
         Tag::TeletexString | Tag::GeneralString | Tag::VisibleString => code_points(1),
         Tag::BmpString => code_points(2),
         Tag::UniversalString => code_points(4),
@@ -94,15 +94,15 @@ impl<'a> Parsed<'a> {
         })
     }
 
-    /// The CN counts as a host name where the subjectAltName has none.
+    /// The certificate's CN, for use as a host name; `None` if its subjectAltName has a DNS name.
     fn common_name_as_host(&self) -> Option<&str> {
         let has_host = self.alternative_names().any(|name| matches!(name, GeneralName::DNSName(_)));
         self.x509.subject().iter_common_name().last().filter(|_| !has_host)?.as_str().ok()
     }
 }
 
-/// Checks the names of a certificate against the name constraints of a CA above it. With the role of a `peer`, its CN counts as a
-/// host name if it can be one.
+/// Checks a certificate's names against the name constraints of a CA in its chain. If `peer` gives the certificate's role, its CN is also
+/// checked as a DNS name if it could be a host name.
 pub(super) fn check_constraints(
     ca: &Parsed<'_>,
     certificate: &Parsed<'_>,
@@ -139,7 +139,8 @@ pub(super) fn check_constraints(
     Ok(())
 }
 
-/// Compares a name with the base of a subtree of the same type. `None` if that is not possible, which rejects the name.
+/// A function that matches a certificate name against a name constraint of the same type. `None` means that they cannot be compared,
+/// which rejects the name.
 type Test = fn(&GeneralName<'_>, &GeneralName<'_>) -> Option<bool>;
 
 fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
@@ -171,8 +172,8 @@ fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     }
 }
 
-/// As [`is_within`], but a wildcard name also overlaps each host that it matches, and a directory name is also compared as it is
-/// decoded for a Kafka principal.
+/// Whether a certificate name overlaps the name constraint `base`. In addition to [`is_within`], a wildcard name overlaps each host that
+/// it matches, and a directory name is also compared as decoded for a Kafka principal.
 fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     match (name, base) {
         (GeneralName::DNSName(pattern), GeneralName::DNSName(host)) if matches_host(pattern, host) => {
@@ -187,7 +188,7 @@ fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     }
 }
 
-/// A base with a leading dot matches its subdomains; any other base matches one host.
+/// Whether `host` matches the name constraint `base`. A constraint with a leading dot matches its subdomains; any other matches one host.
 fn is_host_within(host: &str, base: &str) -> bool {
     let (host, base) = (host.trim_end_matches('.').to_ascii_lowercase(), base.to_ascii_lowercase());
     if base.starts_with('.') { host.ends_with(&base) } else { host == base }

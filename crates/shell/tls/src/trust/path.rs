@@ -1,7 +1,7 @@
 //! Builds and validates the path from a peer's certificate to a trusted CA (RFC 5280, section 6).
 //!
-//! A path is found by names, and validated from the CA downward. So a signature is verified only with a key that a trusted CA has
-//! certified, and a peer cannot choose an expensive one.
+//! A certificate chain is built by matching issuer and subject names, and then validated from the CA downward. So signatures are verified
+//! only with keys that a trusted CA has certified, and a peer cannot supply a key that is expensive to verify with.
 
 use std::fmt;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ const MAX_CANDIDATES: usize = 64;
 #[error("{0}")]
 struct Rejection(String);
 
-/// A certificate with what validation needs of it.
+/// A parsed certificate, with its subject and issuer normalized for path validation.
 pub(super) struct Parsed<'a> {
     raw: Certificate<'a>,
     pub(super) x509: X509Certificate<'a>,
@@ -185,7 +185,7 @@ struct Search<'a> {
     now: UnixTime,
     role: Role,
     candidates: usize,
-    /// Why the first complete path was invalid.
+    /// The validation error of the first complete certificate chain that was tried. It is reported if no chain is valid.
     first_error: Option<Error>,
 }
 

@@ -15,7 +15,8 @@ const ANY_POLICY: &[u8] = &[0x55, 0x1d, 0x20, 0x00];
 
 type Policies<'a> = BTreeSet<&'a [u8]>;
 
-/// How many more certificates may follow before each restriction applies.
+/// The policy counters of RFC 5280: how many more certificates may follow before an explicit policy is required, or policy mapping or
+/// `anyPolicy` is inhibited.
 struct Countdowns {
     explicit_policy: u32,
     policy_mapping: u32,

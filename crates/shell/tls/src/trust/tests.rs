@@ -80,38 +80,40 @@ fn chains() -> BTreeMap<&'static str, Vec<CertificateDer<'static>>> {
     named.map(|(name, pem)| (name, certificates(pem.as_bytes()).expect("PEM"))).collect()
 }
 
-/// Our verdicts where they differ from Java's. `docs/secure/security.md` lists them.
+/// The certificate chains for which Headwater's validation result differs from Java's, with Headwater's expected result.
+/// `docs/secure/security.md` lists the differences.
 const DIFFERENT_CHAINS: [(&str, &str); 17] = [
-    // These signatures are too weak.
+    // Unlike Java, reject SHA-1 and RSA-1024 signatures, because they are too weak.
     ("signature P-256 -sha1", "- -"),
     ("signature P-384 -sha1", "- -"),
     ("signature P-521 -sha1", "- -"),
     ("signature RSA-2048 -sha1", "- -"),
     ("signature RSA-1024 -sha256", "- -"),
-    // `ring` lacks these signature algorithms.
+    // Unlike Java, reject RSA with SHA-224 or SHA3-256, and Ed448, because `ring` does not implement them.
     ("signature RSA-2048 -sha224", "- -"),
     ("signature RSA-2048 -sha3-256", "- -"),
     ("signature ED448", "- -"),
-    // Server Gated Cryptography is no substitute for serverAuth.
+    // Unlike Java, do not accept the Server Gated Cryptography key usage in place of serverAuth.
     ("leaf extendedKeyUsage=msSGC", "- -"),
-    // The wildcard would match the excluded host.
+    // Unlike Java, reject a wildcard name that would match a host which the CA's name constraints exclude.
     (
         "intermediate nameConstraints=critical,excluded;DNS:kafka.example.com, leaf subjectAltName=DNS:*.example.com",
         "- -",
     ),
-    // RFC 5280, 6.1.3 (d) (2) rejects this chain.
+    // Unlike Java, reject a leaf that has only `anyPolicy` if its CA inhibits `anyPolicy` (RFC 5280, 6.1.3 (d) (2)).
     (
         "intermediate that requires 1.2.3.1 and inhibits anyPolicy, leaf certificatePolicies=2.5.29.32.0",
         "- -",
     ),
-    // The ASN.1 string type does not change a name. OpenSSL also rejects these chains.
+    // Like OpenSSL and unlike Java, reject an excluded name even if it is encoded in a different ASN.1 string type.
     ("intermediate that excludes O=Example, leaf MASK:0x4 Example", "- -"),
     ("intermediate that excludes O=Example, leaf MASK:0x800 Example", "- -"),
-    // This CN would match a host outside the constraints.
+    // Unlike Java, reject the certificate for a server, because its CN would match a host outside the CA's name constraints.
     ("intermediate for example.com, leaf /CN=svc_orders", "- client"),
-    // A client's certificate in a truststore must not issue others.
+    // Unlike Java, do not treat a client's X.509 v1 certificate in the trust store as a CA.
     ("trusted X.509 v1 certificate that is not self-issued", "- -"),
-    // Java rejects these extensions only because they are critical, although it knows them.
+    // Accept critical nsCertType and certificatePolicies extensions. Java knows them, but rejects them here only because they are
+    // critical.
     ("leaf nsCertType=critical,client,server", "server client"),
     ("leaf certificatePolicies=critical,@qualified", "server client"),
 ];
@@ -162,7 +164,7 @@ fn a_rejection_names_the_certificate_and_the_reason() {
     }
 }
 
-/// Every byte of a certificate is covered by its signature, is part of it, or is structure.
+/// Changing any byte must invalidate a certificate, because each byte is signed data, part of the signature, or DER structure.
 #[test]
 fn a_chain_with_any_changed_byte_is_rejected() {
     let chains = chains();
@@ -199,7 +201,7 @@ fn the_search_for_a_path_is_bounded() {
     let mut shown: Vec<_> = self_signed.cloned().collect();
     shown.sort_by(|one, other| one.as_ref().cmp(other.as_ref()));
     shown.dedup();
-    // Each of these certificates could have issued any of the others.
+    // Path building must terminate although each of the many presented certificates could have issued any of the others.
     assert!(shown.len() > 10);
     let told = rejection(&all()["authority"], &shown).expect("no path");
     assert!(told.contains("not in the trust store"), "{told}");

@@ -33,7 +33,7 @@ fn find(history: &History) -> Vec<String> {
             sources.entry(index).or_default().extend(read.filter(|source| *source != index));
         }
     }
-    // Repeatedly remove transactions with no remaining source: they cannot be in a cycle.
+    // Repeatedly remove transactions that read from no remaining transaction, because they cannot be in a cycle.
     loop {
         let known: BTreeSet<usize> = sources.keys().copied().collect();
         let before = sources.values().map(BTreeSet::len).sum::<usize>() + sources.len();

@@ -21,7 +21,7 @@ pub(super) const ROW: Anomaly = Anomaly {
     find,
 };
 
-/// A commit that may have happened.
+/// An offset commit that succeeded or may have succeeded, with the start and end times of the call.
 struct Committed {
     began_ms: u64,
     ended_ms: u64,
@@ -32,7 +32,7 @@ fn find(history: &History) -> Vec<String> {
     let mut commits: BTreeMap<(&String, &Partition), Vec<Committed>> = BTreeMap::new();
     for (operation, step) in history.steps().filter(|(it, _)| it.outcome != Outcome::Failed) {
         if let Step::Commit { group, partition, offset } = step {
-            // A commit with an unknown outcome may take effect at any later time, or never.
+            // Give an offset commit with an unknown outcome no end time, because it may take effect at any later time, or never.
             let ended_ms = if operation.outcome == Outcome::Done { operation.ended_ms } else { u64::MAX };
             let committed = Committed { began_ms: operation.began_ms, ended_ms, offset: *offset };
             commits.entry((group, partition)).or_default().push(committed);
@@ -44,7 +44,7 @@ fn find(history: &History) -> Vec<String> {
         let Some(commits) = commits.get(&(group, partition)) else { continue };
         let before = commits.iter().filter(|it| it.ended_ms < operation.began_ms);
         let Some(last) = before.max_by_key(|it| it.began_ms) else { continue };
-        // A concurrent commit may have been applied later.
+        // Allow a lower offset if it comes from a concurrent commit, which may have been applied last.
         let explained = commits.iter().any(|it| it.offset == *offset && it.ended_ms >= last.began_ms);
         let known = last.offset;
         if *offset < known && !explained {

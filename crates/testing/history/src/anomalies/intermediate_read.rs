@@ -44,7 +44,8 @@ fn find(history: &History) -> Vec<String> {
             (values.values().min().copied().unwrap_or(0), values.values().max().copied().unwrap_or(0));
         let begun: BTreeSet<usize> =
             values.keys().filter_map(|value| writes.get(value)).map(|write| write.operation).collect();
-        // A consumer may begin or end in the middle of a transaction.
+        // Report only records missed between the consumer's first and last offsets, because it may start or stop in the middle of a
+        // transaction.
         let missed = writes.iter().filter(|(value, write)| {
             let passed = write.offset.is_some_and(|offset| (first..last).contains(&offset));
             passed && begun.contains(&write.operation) && !values.contains_key(value)

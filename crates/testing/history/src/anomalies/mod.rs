@@ -106,7 +106,7 @@ struct Next<'a> {
     partition: &'a Partition,
     before: Placed,
     after: Placed,
-    /// Whether both records were received in the same operation.
+    /// Whether one client operation received both of these consecutive records.
     inside: bool,
 }
 

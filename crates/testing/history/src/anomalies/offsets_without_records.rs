@@ -40,7 +40,8 @@ fn find(history: &History) -> Vec<String> {
         let known = all.iter().all(|(operation, _)| is_there(history, operation).is_some());
         let there = all.iter().filter(|(operation, _)| is_there(history, operation) == Some(true));
         let there: Vec<i64> = there.map(|(_, offset)| *offset).collect();
-        // The last transaction determines the committed offset only if the group's transactions are sequential.
+        // Skip the group unless its transactions committed increasing offsets; otherwise the last transaction does not determine the
+        // committed offset.
         let grows = there.windows(2).all(|pair| pair[0] < pair[1]);
         if all.is_empty() || !is_over || !grows {
             continue;

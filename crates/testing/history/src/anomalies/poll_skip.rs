@@ -1,4 +1,4 @@
-//! A consumer skips records between two operations.
+//! The `poll-skip` anomaly: between two polls, a consumer skips a record that other consumers received.
 
 use super::{Anomaly, skipped};
 

@@ -56,7 +56,8 @@ async fn poll(consumer: &Consumer, timeout: Duration) -> Result<BTreeMap<String,
     Ok(polled)
 }
 
-/// Records a seek for each assigned partition, because the member resumes from the group's offset, not from its own position.
+/// A rebalance listener that records a seek in the test history for each assigned partition, because the member resumes from the
+/// committed offset instead of its previous position.
 #[derive(Clone, Default)]
 struct Seeks(Rc<RefCell<Vec<Step>>>);
 
@@ -112,7 +113,7 @@ pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -
             logs.entry(partition).or_default().extend(records);
         }
         let positions = committed.positions();
-        // The last records may be followed by transaction markers only.
+        // Compare the consumer's positions, not record offsets, with the end offsets, because a log may end with transaction markers.
         if ends.iter().all(|(place, end)| positions.get(place).is_some_and(|at| at.offset >= *end)) {
             break;
         }

@@ -29,7 +29,7 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
         }
     };
     recorder.write(EventKind::Done, taken);
-    // The group has no members and only stores offsets.
+    // Create a consumer only to obtain its group metadata. The group has no members and only stores offsets.
     let named = cluster.with(&[("group.id", id), ("enable.auto.commit", "false")]);
     let group = Consumer::from_properties(&cluster.runtime, &named)?.group_metadata()?;
     let mut next = u64::from(recorder.client()) * NUMBERS;
@@ -37,7 +37,7 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
     loop {
         if !cluster.pause.is_zero() {
             cluster.runtime.sleep(cluster.pause).await;
-            // The group may have another coordinator by now.
+            // Record the committed offset again after the pause, because the group's coordinator may have changed.
             recorder.begin(false, Vec::new());
             match current_offset(cluster, &admin, id).await {
                 Ok(steps) => recorder.write(EventKind::Done, steps),
@@ -80,9 +80,9 @@ async fn one(
 ) -> Result<()> {
     let mut steps = Vec::new();
     if let Err(error) = fill(cluster, recorder, group, &transaction, next, &mut steps).await {
-        // No commit was requested.
+        // Record the transaction as failed: no commit was requested, so it cannot take effect.
         recorder.write(EventKind::Failed, Vec::new());
-        // The outcome is the same whether the transaction is aborted now or later.
+        // Ignore an abort error, because the outcome is the same if the transaction is aborted later.
         let _ = transaction.abort().await;
         return Err(error);
     }
@@ -99,7 +99,7 @@ async fn one(
     outcome
 }
 
-/// Whether a commit definitely failed. A fenced producer's earlier attempt may have succeeded.
+/// Whether a transaction commit definitely failed. False for a fenced producer, because its earlier attempt may have succeeded.
 fn is_refusal(error: &Error) -> bool {
     !error.may_have_been_written() && !error.is_fenced()
 }
@@ -126,7 +126,7 @@ async fn fill(
         let offset = Some(delivery.await?.offset).filter(|offset| *offset >= 0);
         steps.push(Step::Send { partition, value, offset });
     }
-    // Simulates the consumed offset of a source topic.
+    // Add an offset commit to the transaction, as if the client had consumed from a source topic.
     let (partition, offset) = (format!("{}-0", cluster.topic), i64::try_from(*next).unwrap_or(i64::MAX));
     let commit = Step::Commit { group: group.group.clone(), partition, offset };
     recorder.write(EventKind::Add, vec![commit.clone()]);

@@ -20,7 +20,7 @@ const LOGINS: &[(&str, &[&str])] = &[
     ("PLAIN", &["\0healthy\0wrong"]),
     ("SCRAM-SHA-256", &["n,,n=healthy,r=nonce", "c=biws,r=nonce,p=AAAA"]),
     ("SCRAM-SHA-512", &["n,a=id,n=id,r=nonce,tokenauth=true", "c=biws,r=nonce,p=AAAA"]),
-    // {"alg":"EdDSA"} and {"alg":"none"}, with {"sub":"healthy","iat":1,"exp":1e10}
+    // The two JWTs have the headers `{"alg":"EdDSA"}` and `{"alg":"none"}`, and the claims `{"sub":"healthy","iat":1,"exp":1e10}`.
     ("OAUTHBEARER", &["n,,\x01auth=Bearer eyJhbGciOiJFZERTQSJ9.eyJzdWIiOiJoZWFsdGh5IiwiaWF0IjoxLCJleHAiOjFlMTB9.AAAA\x01\x01", "\x01"]),
     ("OAUTHBEARER", &["n,,\x01auth=Bearer eyJhbGciOiJub25lIn0.eyJzdWIiOiJoZWFsdGh5IiwiaWF0IjoxLCJleHAiOjFlMTB9.\x01k=v\x01\x01"]),
 ];

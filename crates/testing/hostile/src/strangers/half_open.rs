@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use super::ports::{Ports, authenticate, handshake, text};
 use crate::wire;
 
-/// Just under the maximum frame size before authentication.
+/// A byte count just under the largest frame that a broker accepts before authentication.
 const MUCH: usize = 64_000;
 
 /// One way for a connection to stall.
@@ -14,7 +14,7 @@ pub struct Kind {
     pub name: &'static str,
     /// The maximum broker memory per connection.
     pub most_kib: u64,
-    /// Whether more bytes follow.
+    /// Whether the connection keeps sending single bytes after it has stalled.
     trickles: bool,
     open: fn(&Ports<'_>) -> Result<TcpStream, String>,
 }
@@ -77,7 +77,7 @@ impl StalledConnections {
         Ok(())
     }
 
-    /// Sends the next byte and returns the number of connections still open.
+    /// Sends one more byte on each connection that simulates a slow sender. Returns how many of the stalled connections are still open.
     pub fn trickle(&mut self) -> u64 {
         self.0.retain_mut(|(stream, kind)| {
             let is_open =

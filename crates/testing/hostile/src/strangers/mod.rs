@@ -43,7 +43,7 @@ pub fn run(options: &Options) -> Result<u64, String> {
     for kind in KINDS {
         let before = resident_kib(options.pid)?;
         crowd.add(&ports, kind, count)?;
-        // Once this connection is authenticated, the earlier ones have been accepted.
+        // Authenticate one more connection, to ensure that the broker has accepted all earlier ones before its memory is measured.
         ports.logged_in()?;
         let each = resident_kib(options.pid)?.saturating_sub(before) / count;
         let name = format!("{count} that {} cost {each} KiB each, at most {}", kind.name, kind.most_kib);

@@ -1,4 +1,4 @@
-//! The two secured listeners, and the valid handshake messages for them.
+//! Client access to the broker's SASL and TLS listeners, with valid handshake messages for each.
 
 use std::io::Write as _;
 use std::net::TcpStream;

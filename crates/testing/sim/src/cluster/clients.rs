@@ -30,7 +30,7 @@ const REFRESH: Duration = Duration::from_millis(400);
 const PROBING_PRODUCERS: u32 = 100;
 /// The first producer number used for short-lived topics.
 const PASSING_PRODUCERS: u32 = 1_000;
-/// Added to a group's single-node timeouts in a cluster.
+/// The extra time added to consumer group timeouts in cluster simulations, compared with single-node ones.
 const LEEWAY_MS: i32 = 500;
 
 type Tasks = Vec<(&'static str, TaskHandle<()>)>;
@@ -139,12 +139,13 @@ impl Clients {
         let Self { client, switch, .. } = &self;
         let mut random = Random::new(client.runtime.random_u64());
         let Some(mut topic) = create(client, switch, &new).await else { return };
-        // The plan uses memory mode only with faults under which it is as durable as disk mode.
+        // Require every acks=all record to survive. Topics acknowledge before fsync (memory mode) only in runs whose faults cannot lose
+        // such records.
         topic.on_disk = true;
         client.history.borrow_mut().topics.entry(topic.id).and_modify(|it| it.on_disk = true);
         self.kept.borrow_mut().push(topic.clone());
         let topics = std::slice::from_ref(&topic);
-        // The acks=1 producer causes replica logs to diverge.
+        // Start two idempotent producers, and one with acks=1 so that replica logs can diverge.
         for (number, idempotent) in [(0, true), (1, true), (2, false)] {
             let plan = producer::Plan {
                 number,
@@ -181,7 +182,7 @@ impl Clients {
         }
     }
 
-    /// A topic without records. Its followers have the leader's log end offset whether they fetch or not.
+    /// Creates a topic that never gets records, to cover followers that are at the leader's log end offset even when they do not fetch.
     async fn idle(self) {
         let new = NewTopic { name: "idle".to_owned(), partitions: 2, configs: BTreeMap::new() };
         let created = create(&self.client, &self.switch, &new).await;

@@ -1,4 +1,4 @@
-//! The invariant `converges`: the state that a cluster must reach after the faults end.
+//! Checks that a simulated cluster converges after fault injection ends (the invariant `converges`).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(super) fn newest_image(servers: &[Server]) -> Option<Arc<Image>> {
         .max_by_key(|image| image.provenance.offset)
 }
 
-/// The replicas on all nodes that serve.
+/// The replicas on all running brokers, grouped by partition.
 pub(super) fn replicas(servers: &[Server]) -> BTreeMap<TopicIdPartition, Replicas> {
     let mut all: BTreeMap<_, Replicas> = BTreeMap::new();
     for broker in servers.iter().filter_map(Server::broker) {

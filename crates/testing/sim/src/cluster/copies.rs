@@ -12,7 +12,7 @@ use super::world::World;
 use crate::history::PartitionId;
 use crate::server::Server;
 
-/// A partition in the newest metadata.
+/// A partition's id, directory name and replica assignment, according to the newest metadata.
 #[derive(Clone)]
 pub(super) struct Assigned {
     pub id: TopicIdPartition,
@@ -22,7 +22,7 @@ pub(super) struct Assigned {
     pub registration: Arc<Registration>,
 }
 
-/// A batch with a flipped bit, or a segment that has lost batches.
+/// Corruption that the simulation injected into one replica: a flipped bit in a batch, or batches missing from a segment.
 pub(super) struct Damage {
     pub node: NodeId,
     pub folder: String,
@@ -31,10 +31,11 @@ pub(super) struct Damage {
 }
 
 impl Damage {
-    /// Whether the batch has left the replica's segments: repaired, compacted away or deleted.
+    /// Whether the corrupted batch is no longer in the replica's segments, because it was repaired, compacted away or deleted.
     pub(super) fn is_gone(&self, server: &Server) -> bool {
         let Some(batch) = &self.batch else {
-            // The replica's own damage report suffices, because its whole log is then compared with the ledger of committed batches.
+            // For missing batches, trust the replica's own report that they are repaired, because its whole log is then compared with the
+            // recorded committed batches.
             let replicas = server.broker().map(|broker| broker.partitions.all()).unwrap_or_default();
             return replicas.iter().any(|it| it.name.to_string() == self.folder && it.damage().is_empty())
                 || server.disks().iter().all(|disk| matches!(disk.exists(&self.folder), Ok(false)));

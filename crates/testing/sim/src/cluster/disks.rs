@@ -15,7 +15,8 @@ use crate::server::{Phase, Server};
 
 /// `headwater.log.dir.reserve.bytes`.
 pub(super) const RESERVE_BYTES: u64 = 4 << 10;
-/// Free space of a healthy disk: so little that the node checks it every few appends, and more than any one append.
+/// The space that a healthy simulated disk reports: enough for any single append, but so little that the node rechecks free space every
+/// few appends.
 const FREE: Space = Space { total: 1 << 20, free: 128 << 10 };
 /// Bytes of a batch's base offset.
 const BASE_OFFSET_BYTES: u64 = 8;
@@ -74,7 +75,8 @@ pub(super) fn lose(world: &mut World, server: &Server) {
     let one = world.random.below(count as u64) as usize;
     let indexes = if world.random.chance(2) { 0..count } else { one..one + 1 };
     server.kill();
-    // If one of the disks is kept, a power loss would be a second fault for memory mode.
+    // Add a power loss only if all disks were replaced. With a remaining disk, it would be a second fault for records acknowledged before
+    // fsync.
     if replace(world, server, indexes.clone()) && indexes.len() == count && world.random.chance(2) {
         server.power_loss();
     }
@@ -105,7 +107,7 @@ pub(super) fn replace(world: &mut World, server: &Server, indexes: Range<usize>)
     true
 }
 
-/// A committed batch in a closed segment.
+/// The location and bytes of a batch to corrupt: a committed batch in a closed segment.
 #[derive(Clone)]
 struct Target {
     disk: MemDisk,

@@ -48,7 +48,7 @@ pub enum Fault {
     RolledBackDirectory,
     /// The node's wall clock jumps by up to half an hour.
     ClockJump,
-    /// One node of a fully healthy cluster loses power. Memory mode must survive that.
+    /// One node of a fully healthy cluster loses power. No acknowledged record may be lost, even if replicas acknowledge from memory.
     LonePowerLoss,
     /// Like `LonePowerLoss`, after the node's disks have silently ignored the syncs of one log's tail for a while.
     LyingDisk,
@@ -81,7 +81,7 @@ impl Fault {
         Self::RolledBackDirectory,
     ];
 
-    /// The per-node fault, if this fault affects all nodes.
+    /// For a cluster-wide fault, the equivalent fault to apply to each node; `None` for other faults.
     pub(super) fn of_each_node(self) -> Option<Self> {
         match self {
             Self::Blackout => Some(Self::PowerLoss),
@@ -91,7 +91,7 @@ impl Fault {
         }
     }
 
-    /// Whether the last in-sync replica may lose unsynced data.
+    /// Whether this fault can make a node lose unsynced data, even if it is the last in-sync replica.
     pub(super) fn loses_memory(self) -> bool {
         matches!(self, Self::PowerLoss | Self::Blackout | Self::DiskErrors | Self::FailedDirectory)
     }
@@ -101,12 +101,12 @@ impl Fault {
         matches!(self, Self::LonePowerLoss | Self::LyingDisk)
     }
 
-    /// Whether a request may be handled long after it was sent.
+    /// Whether this fault can cause a request to be handled long after it was sent.
     pub(super) fn delays_requests(self) -> bool {
         matches!(self, Self::Freeze | Self::Isolation) || self.slows_other_nodes()
     }
 
-    /// Whether the node stays a member of the cluster in a state in which other nodes wait for it.
+    /// Whether the fault leaves the node in the cluster but slow or partly unreachable, so that other nodes wait for it.
     pub(super) fn slows_other_nodes(self) -> bool {
         matches!(self, Self::OneWayCuts | Self::SlowLinks | Self::SlowDisk)
     }

@@ -70,7 +70,8 @@ fn shorten(file: &File, keep: Option<u64>) -> io::Result<()> {
     open.truncate(bytes).and_then(|()| open.sync_data())
 }
 
-/// Flips a bit in one index of each kind. No other copy is needed, because the node can rebuild it.
+/// Flips a bit in one offset index, one time index and one transaction index. This needs no intact replica, because the node can rebuild
+/// its indexes.
 pub(super) fn flip_index_bit(world: &mut World, server: &Server) {
     for kind in [FileKind::Index, FileKind::TimeIndex, FileKind::TransactionIndex] {
         let mut indexes = Vec::new();
@@ -100,7 +101,7 @@ pub(super) fn flip_index_bit(world: &mut World, server: &Server) {
 /// A copy of a node's disks, taken while the node was down.
 pub(super) struct Backup {
     disks: Vec<MemDisk>,
-    /// The broker epoch when the copy was taken.
+    /// The node's broker epoch when its disks were backed up.
     epoch: Option<i64>,
     is_damaged: bool,
 }
@@ -119,7 +120,8 @@ impl Backup {
     }
 }
 
-/// Kills a node and restores one log directory from a backup, if the controller can detect that and no last copy is destroyed.
+/// Kills a node and replaces one of its log directories with an older backup. The directory is left unchanged if the controller could not
+/// detect the rollback, or if the node has the last copy of a partition.
 pub(super) fn roll_back(world: &mut World, server: &Server) {
     let id = server.id();
     let index = world.random.below(server.disks().len() as u64) as usize;

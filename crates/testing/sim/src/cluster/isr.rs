@@ -1,7 +1,7 @@
 //! The invariant `joins_after_fetch`: no replica joins the ISR without a fetch since it left.
 //!
-//! The leader's fetch state is under test, so it is not consulted. A replica has certainly not fetched if its process was down or its
-//! log directory offline from before it left the ISR until it rejoined.
+//! This check ignores the leader's record of follower fetches, because that is under test. It infers that a replica has not fetched if
+//! its process was down, or its log directory offline, from before it left the ISR until it rejoined.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

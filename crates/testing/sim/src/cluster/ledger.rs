@@ -15,7 +15,7 @@ pub(super) struct Batch {
     epoch: LeaderEpoch,
     pub producer: ProducerId,
     pub last_sequence: i32,
-    /// None where compaction may rewrite the batch.
+    /// The batch's CRC; `None` if compaction may rewrite the batch.
     crc: Option<u32>,
     /// 0 where compaction may rewrite the batch.
     pub bytes: u64,

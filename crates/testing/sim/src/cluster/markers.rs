@@ -16,7 +16,7 @@ use crate::invariants::{Violation, require};
 
 #[derive(Default)]
 pub(super) struct Markers {
-    /// All lower offsets have been processed or deleted.
+    /// The offset of the next batch to check. All earlier batches were checked or deleted.
     next: Offset,
     /// The first offset and the epoch of each transaction without a marker.
     open: BTreeMap<ProducerId, (Offset, ProducerEpoch)>,
@@ -34,7 +34,7 @@ impl Markers {
             return Ok(());
         }
         if offset > self.next {
-            // Records that were deleted before this check saw them may have included markers.
+            // Forget the open transactions after an offset gap, because the deleted records may have included their markers.
             self.open.clear();
         }
         self.next = batch.next_offset();
@@ -78,8 +78,8 @@ impl Markers {
 
     /// Checks a leader's last stable offset against the transactions that begin in its log.
     ///
-    /// An uncommitted marker may advance the offset, as in Apache Kafka after a restart: markers are written only once the outcome is
-    /// final.
+    /// A transaction marker above the high watermark may advance the last stable offset, as in Apache Kafka after a restart. That is safe
+    /// because markers are written only once the outcome is final.
     pub(super) fn check_stable(&self, start: Offset, stable: Offset, end: Offset) -> Result<(), Violation> {
         let open = self.open.values().map(|(first, _)| *first).filter(|_| self.next >= end);
         let mut unmarked = open.chain(self.ended.range(end..).map(|(_, first)| *first));
@@ -103,7 +103,8 @@ mod tests {
 
     use super::*;
 
-    /// One producer's log: `r0` is a record in epoch 0, `c1` and `a1` commit and abort in epoch 1, and `..` is deleted.
+    /// Runs the marker check on one producer's log, written as words: `r0` is a record in epoch 0, `c1` and `a1` are commit and abort
+    /// markers in epoch 1, and `..` is a deleted offset.
     fn follow(log: &str) -> Result<Markers, &'static str> {
         let mut markers = Markers::default();
         for (base_offset, word) in (0..).map(Offset).zip(log.split(' ')).filter(|(_, word)| *word != "..") {

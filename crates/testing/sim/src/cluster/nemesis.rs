@@ -1,4 +1,4 @@
-//! Decides which fault begins and ends when.
+//! Schedules the start and end of injected faults in a cluster simulation.
 
 use std::time::Duration;
 
@@ -10,19 +10,19 @@ use super::writable;
 
 /// A fault lasts up to one of these times: too short to be noticed, about a timeout, or several.
 const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
-/// Longest time between two nodes of a planned stop.
+/// The maximum random delay between stopping one node and the next in a planned shutdown.
 const STOP_GAP_MS: u64 = 600;
 /// After one in this many faults, the schedule pauses until every partition that should be writable has accepted a record.
 const PROBE_ONE_IN: u64 = 5;
 /// The path prefix of the segments whose syncs `Fault::LyingDisk` ignores, all in one partition.
 pub(super) const LIED_ABOUT: &str = "steady0-0/0";
 
-/// The outages that have begun.
+/// The injected faults that are still active, and when each ends.
 #[derive(Default)]
 struct Schedule {
     /// Outages with their end times.
     timed: Vec<(Duration, Outage)>,
-    /// Outages that last until the last fault of their round ends.
+    /// Faults that stay active until the last fault of the current fault sequence ends.
     held: Vec<Outage>,
 }
 
@@ -53,7 +53,7 @@ pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Resul
             writable::probe(world, clients).await?;
         }
         let gap = Duration::from_millis(world.random.below(world.plan.gap.as_millis() as u64));
-        // Within a round, often let the cluster recover from this fault before the next one.
+        // When faults are injected in a fixed sequence, wait half of the time for this fault to end before injecting the next.
         let waits = in_rounds && world.random.chance(2);
         let next = if waits { end } else { world.sim.elapsed() } + gap;
         schedule.mend_until(world, next).await?;

@@ -36,7 +36,7 @@ pub(super) fn intervene(world: &World) -> Result<(), Abort> {
             .ok_or_else(|| Abort::Unprotected(format!("no intact copy of {} is left", partition.folder)))?;
         let client = world.client.clone();
         world.client.runtime.spawn_detached("operator", async move {
-            // The next round checks the result.
+            // Ignore the election request's result; the simulated operator's next check sees whether the partition has a leader.
             let _ = elect(&client, partition, best).await;
         });
     }
@@ -45,7 +45,7 @@ pub(super) fn intervene(world: &World) -> Result<(), Abort> {
 
 fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
     let open = replicas(&world.servers).remove(&partition.id)?;
-    // A rolled-back replica may be intact, but it is elected only if all replicas are lost.
+    // Elect a replica assigned to the `LOST` directory only if all replicas are, although one restored from a backup may be intact.
     let is_lost = |node: &NodeId| partition.registration.directory(*node) == Some(directory::LOST);
     let are_all_lost = partition.registration.replicas.iter().all(is_lost);
     let intact = open
@@ -59,7 +59,8 @@ fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
     best.map(|(node, _)| node)
 }
 
-/// An unclean election picks the first live replica, so the replicas are first reordered in a separate round.
+/// Requests an unclean election of `best`. Such an election picks the first live replica, so if `best` is not first, this call only
+/// reorders the replicas.
 async fn elect(client: &Client, partition: Assigned, best: NodeId) -> Result<(), Lost> {
     let (index, mut order) = (partition.id.partition.0, partition.registration.replicas.to_vec());
     if order[0] == best {

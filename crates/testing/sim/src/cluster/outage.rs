@@ -20,7 +20,8 @@ pub(super) struct Outage {
 
 impl Outage {
     pub(super) fn begin(world: &mut World, fault: Fault, server: Server) -> Result<Self, Abort> {
-        // Check first: once the process ends, its commits since the last check can no longer be observed.
+        // Check the invariants before injecting the fault: once the process ends, its commits since the last check can no longer be
+        // observed.
         world.look()?;
         world.client.tell(format_args!("{fault:?} of node {} begins", server.id()));
         world.outages.push((server.id(), fault));
@@ -51,7 +52,7 @@ impl Outage {
                 world.count(|counts| counts.disk_faults += 1);
                 world.ailing.insert(server.id());
                 let mut error = disk_error(&mut world.random);
-                // Read errors would also hit the invariant checks.
+                // Inject a write error instead of a read error, which would also fail the reads of the invariant checks.
                 if error.kind == FaultKind::Read {
                     error.kind = FaultKind::Write;
                 }
@@ -143,7 +144,7 @@ fn disturb_links(world: &mut World, fault: Fault, server: &Server) {
     }
 }
 
-/// All other machines.
+/// All simulated machines except `server`, including the clients' machine.
 fn peers(world: &World, server: &Server) -> Vec<Node> {
     let all = world.servers.iter().map(Server::node).chain([world.clients]);
     all.filter(|peer| *peer != server.node()).collect()

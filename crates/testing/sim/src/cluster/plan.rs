@@ -30,8 +30,8 @@ pub struct Plan {
     pub shape: Shape,
     /// The kinds of faults that happen.
     pub faults: Vec<Fault>,
-    /// Whether `faults` are injected in order, in rounds, with the first of each round lasting until the last ends. Otherwise their
-    /// order is random.
+    /// Whether `faults` are injected as repeated rounds in list order; the first fault of a round stays active until the last one ends.
+    /// If false, the order is random.
     pub in_rounds: bool,
     /// The number of faults to inject.
     pub count: u64,
@@ -77,18 +77,19 @@ impl Plan {
             (0..random.pick(&[1, 1, 2])).map(|index| topic(random, index, &swarm, loses_memory)).collect();
         let lies = faults.contains(&Fault::LyingDisk);
         if lies {
-            // A loss before the recovery point is not repaired, and is indistinguishable from compaction (D12 in
-            // docs/development/failures.md).
+            // Disable recovery point checkpoints when a disk ignores syncs: data lost below the recovery point is indistinguishable from
+            // compaction and is not repaired (D12 in docs/development/failures.md).
             shape
                 .overrides
                 .insert("log.flush.offset.checkpoint.interval.ms".to_owned(), i32::MAX.to_string());
-            // Each deletion and each new segment moves the recovery point too.
+            // Remove the topic's cleanup, retention and segment settings, because segment deletions and rolls also advance the recovery
+            // point.
             let moves_it = ["cleanup.", "retention.", "segment."];
             topics[0].configs.retain(|name, _| !moves_it.iter().any(|word| name.contains(word)));
         }
         let step_one_in = if random.chance(8) { 2 + random.below(8) } else { 0 };
         let mut ground = SimConfig { step_one_in, ..faults::sim_config(random) };
-        // Healthy disks must be fast enough for the short timeouts.
+        // Cap the disk and network delays, so that healthy nodes meet the simulation's short timeouts.
         ground.slow_job_delay = ground.slow_job_delay.min(Duration::from_millis(40));
         ground.network_delay.1 = ground.network_delay.1.min(Duration::from_millis(5));
         Self {
@@ -118,7 +119,7 @@ impl Plan {
         }
         if self.faults.contains(&Fault::FullDisk) {
             overrides.insert("headwater.log.dir.reserve.bytes".to_owned(), RESERVE_BYTES.to_string());
-            // One append must not be larger than the free space of a healthy disk.
+            // Limit the replica fetch size, so that one append cannot exceed the free space of a healthy simulated disk.
             overrides.insert("replica.fetch.max.bytes".to_owned(), "8000".to_owned());
         }
         if [Fault::FlippedBit, Fault::LostSegment, Fault::FlippedIndexBit]
@@ -127,7 +128,7 @@ impl Plan {
         {
             overrides.insert("headwater.log.scrub.interval.ms".to_owned(), "1500".to_owned());
             overrides.entry("log.initial.task.delay.ms".to_owned()).or_insert_with(|| "500".to_owned());
-            // The log whose syncs are ignored must stay in one segment.
+            // Roll segments quickly, except in the topic whose syncs `Fault::LyingDisk` ignores: its log must stay in one segment.
             let lied_about = usize::from(self.faults.contains(&Fault::LyingDisk));
             for topic in &mut self.topics[lied_about..] {
                 topic.configs.entry("segment.ms".to_owned()).or_insert_with(|| "500".to_owned());
@@ -136,7 +137,7 @@ impl Plan {
     }
 }
 
-/// Chooses the kinds of faults: a few if they run in rounds, otherwise about a third of all.
+/// Chooses the fault types for a simulation run: a few if faults are injected in rounds, otherwise about a third of all types.
 fn kinds(random: &mut Random, in_rounds: bool) -> Vec<Fault> {
     if in_rounds {
         return (0..random.between(2, 4)).map(|_| random.pick(&Fault::ALL)).collect();
@@ -148,7 +149,7 @@ fn kinds(random: &mut Random, in_rounds: bool) -> Vec<Fault> {
 
 fn roles(random: &mut Random) -> Roles {
     let voters = random.pick(VOTERS);
-    // All voters are brokers too, one is, or none is.
+    // Choose the first broker id so that all, one or none of the controllers are also brokers.
     let first = random.pick(&[1, 1, voters, voters + 1]);
     let features = features::stated().filter(|(name, range)| *name == ELIGIBLE_LEADERS && range.max > 0);
     let features =
@@ -204,7 +205,8 @@ fn topic(random: &mut Random, index: u64, swarm: &Swarm, loses_memory: bool) -> 
     keep_tombstones(&mut configs);
     configs.entry("segment.ms".to_owned()).and_modify(|ms| *ms = random.between(100, 1_000).to_string());
     configs.insert("min.insync.replicas".to_owned(), random.pick(&["1", "2", "2"]).to_owned());
-    // Memory mode keeps all acknowledged records as long as only one node at a time loses unsynced data.
+    // Require fsync before acknowledgement if several nodes can lose unsynced data at once. Memory mode survives that on only one node at
+    // a time.
     let mode = if loses_memory { "disk" } else { random.pick(&["disk", "memory"]) };
     configs.insert("headwater.acks.all".to_owned(), mode.to_owned());
     if random.chance(5) {
@@ -213,7 +215,8 @@ fn topic(random: &mut Random, index: u64, swarm: &Swarm, loses_memory: bool) -> 
     NewTopic { name: format!("steady{index}"), partitions: random.between(1, 3) as i32, configs }
 }
 
-/// Restores the default `delete.retention.ms`. As in Apache Kafka, a replica that is down for longer misses tombstones and markers.
+/// Resets `delete.retention.ms` to its default. As in Apache Kafka, a replica that is down for longer than that retention would miss
+/// tombstones and transaction markers.
 pub(super) fn keep_tombstones(configs: &mut BTreeMap<String, String>) {
     configs.remove("delete.retention.ms");
 }

@@ -26,7 +26,7 @@ pub(super) struct QuorumWatch {
     leaders: BTreeMap<LeaderEpoch, NodeId>,
     ledger: CommittedBatches,
     images: BTreeMap<Offset, Arc<Image>>,
-    /// The last image of each process.
+    /// For each node, its process and the offset of its last checked metadata image.
     compared: BTreeMap<NodeId, (Weak<Broker>, Offset)>,
 }
 
@@ -55,7 +55,7 @@ impl QuorumWatch {
             return Ok(());
         }
         require("image_never_goes_back", last > before, || format!("node {node}: from {before} to {last}"))?;
-        // An unreadable disk is skipped.
+        // Compare the node's new metadata log batches with those of the other nodes. Skip the comparison if its disk is unreadable.
         for segment in segments(&server.disks()[0], METADATA_DIR).unwrap_or_default() {
             for batch in batches(&segment)
                 .map_while(Result::ok)

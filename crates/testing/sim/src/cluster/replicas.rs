@@ -49,10 +49,11 @@ struct ObservedPartition {
     committed: BTreeMap<LeaderEpoch, Offset>,
     /// The highest log start offset that any replica had.
     start: Offset,
-    /// The topic is in memory mode.
+    /// Whether the topic acknowledges records before they are synced to disk.
     is_in_memory: bool,
     is_tiered: bool,
-    /// The offset up to which each replica has been compared with the ledger. After a restart the replica is read again.
+    /// The offset up to which each replica has been compared with the recorded committed batches. After a restart, the replica is read
+    /// again.
     compared: BTreeMap<NodeId, (Weak<Partition>, Offset)>,
     /// The partition epoch and the leader's high watermark at the last check, if the ISR was below its minimum size.
     too_few: Option<(i32, Offset)>,
@@ -169,7 +170,8 @@ impl ObservedPartition {
     ) -> Result<(), Violation> {
         let stats = replica.look();
         let Some(replica_counts) = stats.replica_counts.filter(|_| replica.leads()) else { return Ok(()) };
-        // Compare partition epochs in the leader's metadata: the ISR may have been large enough briefly between two checks.
+        // Use the partition epoch to confirm that the ISR stayed below `min.insync.replicas`, because it may have grown briefly between
+        // two checks.
         let broker = servers.iter().find(|server| server.id() == node).and_then(Server::broker);
         let epoch = broker.and_then(|broker| {
             let image = broker.image();
@@ -185,7 +187,8 @@ impl ObservedPartition {
     }
 
     fn compare_producers(&self, replica: &Partition, watermark: Offset) -> Result<(), Violation> {
-        // A leader cannot detect divergence among records it has deleted, so a follower's producer state may keep a batch from there.
+        // Ignore producer state for deleted offsets: a leader cannot detect divergence there, so a follower's state may keep a divergent
+        // batch.
         let (start, end) = replica.extent();
         let wrong = replica.with_producers(|producers| {
             let mut remembered = producers
@@ -206,7 +209,8 @@ impl ObservedPartition {
         })
     }
 
-    /// Compares a range of a replica with the ledger, and returns the offset up to which it was readable.
+    /// Compares a replica's batches in an offset range with the simulation's record of committed batches. Returns the offset up to which
+    /// the replica was readable.
     fn compare(
         &mut self,
         node: NodeId,
@@ -273,7 +277,7 @@ fn holders<'a>(
     };
     let Ok(offsets) = leader.offsets(registered.leader_epoch) else { return Vec::new() };
     let isr = leader.isr();
-    // If the leader's ISR has members that the image lacks, the leader knows of a later change.
+    // Use the metadata's ELR only if its ISR includes all of the leader's ISR; otherwise the metadata image is stale.
     let is_current = isr.iter().all(|node| registered.isr.contains(node));
     let in_sync = replicas.iter().filter(|(node, _)| {
         isr.contains(node) && registered.isr.contains(node)
@@ -282,7 +286,8 @@ fn holders<'a>(
     in_sync.map(|(node, replica)| (*node, &**replica, offsets.high_watermark)).collect()
 }
 
-/// Checks only the newest leader: a stale leader may lack records that its successor acknowledged.
+/// Checks that the newest leader has all acknowledged records. A stale leader is exempt, because it may lack records that its successor
+/// acknowledged.
 fn has_acknowledged(
     leader: &Partition,
     image: &Image,
@@ -310,7 +315,8 @@ fn in_sync(leader: &Partition, replicas: &Replicas, image: &Image) -> Result<(),
 fn waits_for_isr(leader: &Partition, image: &Image) -> Result<(), Violation> {
     let registered = image.topics.partition(leader.id.topic_id, leader.id.partition);
     let Some((registered, known)) = registered.zip(leader.maximal_registration()) else { return Ok(()) };
-    // The controller's response may reach the leader before any image has the change.
+    // Skip the check if the leader's partition state is newer than the metadata: the AlterPartition response may arrive before any image
+    // has the change.
     let is_comparable =
         registered.leader_epoch == known.leader_epoch && registered.partition_epoch >= known.partition_epoch;
     let waits = registered.isr.iter().all(|node| known.isr.contains(node));

@@ -100,7 +100,7 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>,
 mod tests {
     use super::*;
 
-    /// Logs of `(offset, key)`; key 9 is written in transactions.
+    /// Whether two logs of `(offset, key)` records count as equal. Records with key 9 are transactional.
     fn agree(logs: [&[(i64, u32)]; 2], is_compacted: bool) -> bool {
         let served = |&(offset, key): &(i64, u32)| ServedRecord {
             offset: Offset(offset),

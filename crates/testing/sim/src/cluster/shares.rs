@@ -14,7 +14,7 @@ use crate::story;
 pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> Report {
     let mut random = Random::new(seed ^ 0x5A_A2E5_5EED);
     let (mut plan, mut shares) = (Plan::roll(&mut random), SharePlan::roll(&mut random));
-    // One ordinary topic stays, for the faults and probes that need one.
+    // Keep one topic outside the share group, because some faults and the write availability checks need one.
     plan.topics.truncate(1);
     (plan.groups, plan.transactions, plan.churn, plan.idle_topic) = (0, None, false, false);
     plan.roles.features.insert("share.version".to_owned(), 1);
@@ -52,7 +52,8 @@ fn violations(world: &World, group: &ShareClients) -> Vec<crate::Violation> {
 async fn play(world: &mut World, group: &ShareClients) -> Result<(), Abort> {
     world.wait_until_healthy().await?;
     let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
-    // In the other seeds, faults also hit topic creation and the initialization of share state.
+    // In three of four seeds, inject faults only after the first delivery. In the rest, they also hit topic creation and share state
+    // initialization.
     if !world.random.chance(4) {
         world.until(|_| (!group.has_begun()).then(|| "the share group gets no records".to_owned())).await?;
     }
@@ -60,7 +61,8 @@ async fn play(world: &mut World, group: &ShareClients) -> Result<(), Abort> {
     clients.stop_reassigning();
     clients.finish();
     world.wait_until_healthy().await?;
-    // Delivery times follow the leader's wall clock, which a jump has set back by up to half an hour.
+    // Reset the wall clocks, because scheduled deliveries follow the leader's clock, which a fault may have set back by up to half an
+    // hour.
     world.servers.iter().for_each(|server| world.sim.set_wall_clock_offset(server.node(), 0));
     group.finish();
     if !violations(world, group).is_empty() {

@@ -37,7 +37,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// The maximum clock drift, in parts per million.
 const DRIFT_PPM: u64 = 10_000;
 
-/// Why a seed ends early.
+/// The reason why a simulation run ends early.
 pub(super) enum Abort {
     /// An invariant does not hold.
     Violation(Violation),
@@ -61,7 +61,7 @@ pub(super) struct World {
     pub clients: Node,
     /// Nodes with disk errors in their current incarnation, which are therefore allowed to exit.
     pub ailing: BTreeSet<NodeId>,
-    /// Nodes that start as soon as their process has ended.
+    /// The nodes to restart as soon as their process has exited.
     pub wanted: BTreeSet<NodeId>,
     /// The active faults.
     pub outages: Vec<(NodeId, Fault)>,
@@ -236,15 +236,16 @@ impl World {
         Ok(self.isr.look((self.sim.elapsed(), may_delay), image, &self.servers, &open)?)
     }
 
-    /// A node that has lost acknowledged records without a trace is harmless only while another replica stays in sync. Brokers
-    /// can be fenced at any moment, for example because their heartbeats went to that node.
+    /// Ends the run if a partition depends on a node that has silently lost acknowledged records, which is survivable only while another
+    /// replica stays in sync. The other brokers can be fenced at any time, for example because their heartbeats went to that node.
     fn check_protected(&self) -> Result<(), Abort> {
         let Some((node, fault)) = self.forgetful else { return Ok(()) };
         for partition in self.assigned() {
             let state = &partition.registration;
             let was_lied_about = fault == Fault::LyingDisk && LIED_ABOUT.starts_with(&partition.folder);
             let is_last = state.replicas.contains(&node) && state.isr.iter().all(|other| *other == node);
-            // After a restart in disk mode the node is trusted to have what it has synced.
+            // A restarted node in the ISR or ELR is trusted to have all records that it synced, which is wrong if its disk ignored the
+            // syncs.
             let is_trusted = self.server(node).broker().is_some()
                 && (state.isr.contains(&node) || state.eligible_leader_replicas.contains(&node));
             let may_forget = was_lied_about || self.replicas.is_in_memory(partition.id);
@@ -256,7 +257,7 @@ impl World {
         Ok(())
     }
 
-    /// Notes the damage that is repaired, and the voter that has rejoined.
+    /// Stops tracking damaged replicas that are repaired, and a controller with a new disk that has rejoined the voter set.
     fn note_recoveries(&mut self) {
         let mut damaged = std::mem::take(&mut self.damaged);
         damaged.retain(|_, damage| !damage.is_gone(self.server(damage.node)));
@@ -275,7 +276,7 @@ impl World {
                     self.count(|counts| counts.clean_stops += 1);
                     server.kill();
                 }
-                // A shutdown is expected to fail if it makes the first write to the failed directory.
+                // Tolerate a failed shutdown on a node with a failed log directory, because the shutdown may make the first write to it.
                 Phase::StopFailed(_) if has_failed_directory => server.kill(),
                 phase @ (Phase::Failed(_) | Phase::StopFailed(_)) => {
                     require("no_node_gives_up", self.ailing.contains(&id), || {

@@ -68,7 +68,8 @@ fn blocked_followers(world: &World, id: TopicIdPartition) -> Option<usize> {
     Some(open.values().filter(|it| it.extent().1 < local_start).count())
 }
 
-/// Describes the partition if it is required to be writable.
+/// If the probed partition has enough healthy replicas that it must accept writes, returns the violation message to report when it does
+/// not.
 fn must_take(world: &World, probe: &Probe) -> Option<String> {
     let (topic, index) = (world.image.as_ref()?.topics.by_id(probe.place.topic)?, probe.place.partition);
     let state = topic.partition(PartitionIndex(index))?;

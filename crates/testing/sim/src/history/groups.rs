@@ -18,7 +18,7 @@ pub struct SentCommit {
     pub order: Order,
     /// The node incarnation that the commit was sent to.
     pub incarnation: usize,
-    /// A response arrived, so the commit cannot take effect later.
+    /// Whether the OffsetCommit request got a response. If so, the commit can no longer take effect later.
     pub answered: bool,
     /// The response reported that nothing was committed.
     pub refused: bool,
@@ -42,7 +42,7 @@ pub struct FetchedOffset {
     pub incarnation: usize,
     /// The partition.
     pub place: PartitionId,
-    /// The newest acknowledged commit when the request was sent.
+    /// The newest offset commit that had been acknowledged when the OffsetFetch request was sent.
     pub floor: Option<AcknowledgedCommit>,
     /// The offset; −1 for none.
     pub offset: i64,
@@ -68,7 +68,7 @@ pub struct LateCommit {
     pub incarnation: usize,
     /// The committer's generation.
     pub generation: i32,
-    /// The newest known generation when the request was sent.
+    /// The newest group generation known when the offset commit was sent.
     pub newest: i32,
 }
 
@@ -86,7 +86,8 @@ pub struct GroupView {
 pub struct GroupHistory {
     /// The newest JoinGroup generation per node incarnation. A restart may lose a generation that no SyncGroup confirmed.
     pub joined: BTreeMap<usize, i32>,
-    /// The coordinator may fail over within an incarnation, which can also lose unconfirmed generations.
+    /// Whether the group coordinator can fail over to another node. Like a restart, that can lose a generation that no SyncGroup
+    /// confirmed.
     pub fails_over: bool,
     /// The newest generation for which a member received an assignment.
     pub synced: i32,
@@ -111,14 +112,15 @@ pub struct GroupHistory {
 }
 
 impl GroupHistory {
-    /// The newest generation that members know in a node incarnation.
+    /// The highest group generation that members learned from SyncGroup, or from JoinGroup during this run of the node. JoinGroup does
+    /// not count if the coordinator can fail over.
     #[must_use]
     pub fn newest(&self, incarnation: usize) -> i32 {
         self.joined.get(&incarnation).copied().filter(|_| !self.fails_over).unwrap_or(0).max(self.synced)
     }
 
-    /// Identifies the current sequence of generations. A join in the consumer protocol replaces an empty classic group and restarts the
-    /// sequence, as in Apache Kafka; `None` while that may happen. A join whose response is lost may be processed at any time.
+    /// A counter that changes whenever the group's generations may have restarted: as in Apache Kafka, a KIP-848 join replaces an empty
+    /// classic group. `None` while such a join has no response, because it may be processed at any time.
     #[must_use]
     pub fn count(&self) -> Option<u64> {
         let (sent, answered) = self.newcomers;
@@ -140,7 +142,7 @@ impl GroupHistory {
         }
     }
 
-    /// A commit was acknowledged.
+    /// Records the acknowledgement of the offset commit that `metadata` identifies.
     pub fn acknowledge(&mut self, metadata: &str) {
         let Some(sent) = self.sent.get_mut(metadata) else { return };
         sent.answered = true;

@@ -44,7 +44,7 @@ pub struct Sent {
     pub checksum: u32,
     /// Checksum of the key; `None` without one.
     pub key: Option<u32>,
-    /// Has no value: in a compacted topic it deletes its key.
+    /// Whether the record has a null value, which deletes its key in a compacted topic.
     pub tombstone: bool,
     /// The record's creation time, in milliseconds.
     pub timestamp: i64,
@@ -74,9 +74,9 @@ pub struct ConsumedRecord {
 /// A partition at the end of a scenario, read from its first offset to its last.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LastRead {
-    /// ListOffsets(earliest).
+    /// The log start offset, from ListOffsets(earliest).
     pub start: i64,
-    /// ListOffsets(latest).
+    /// The end offset, from ListOffsets(latest).
     pub end: i64,
     /// The records from `start` to `end`, in the order received.
     pub records: Vec<ConsumedRecord>,
@@ -93,7 +93,7 @@ pub struct LastRead {
 pub struct Deletions {
     /// The highest offset in any DeleteRecords request; `i64::MAX` if unknown.
     pub asked: i64,
-    /// The offset below which deletion was acknowledged.
+    /// The offset below which the broker has acknowledged deleting the records (DeleteRecords).
     pub told: i64,
 }
 
@@ -104,7 +104,7 @@ pub struct OutOfRange {
     pub incarnation: usize,
     /// The fetch offset.
     pub position: i64,
-    /// The log start offset, which the consumer requested immediately afterwards.
+    /// The log start offset, as the consumer looked it up right after the OFFSET_OUT_OF_RANGE error.
     pub start: i64,
 }
 
@@ -115,7 +115,7 @@ pub struct Move {
     pub incarnation: usize,
     /// The target log directory.
     pub directory: String,
-    /// The node accepted the request.
+    /// Whether the node accepted the request to move the partition to this log directory.
     pub taken: bool,
 }
 
@@ -124,7 +124,8 @@ pub struct Move {
 pub struct PartitionHistory {
     /// All records that were ever sent.
     pub sent: BTreeMap<RecordId, Sent>,
-    /// Records that may legitimately be duplicated or out of order, because they were resent without a sequence known to the log.
+    /// Records that are allowed to be duplicated or out of order, because they were resent without a sequence number that the broker
+    /// could deduplicate.
     pub repeated: BTreeSet<RecordId>,
     /// The offset after the last record that was acknowledged as durable.
     pub acknowledged_end: i64,
@@ -144,7 +145,7 @@ pub struct PartitionHistory {
     pub deletions: Deletions,
     /// The last requested log directory move.
     pub moved: Option<Move>,
-    /// The log directories that contain the partition at the end.
+    /// The log directories that contain the partition at the end of the simulation.
     pub lies: Vec<String>,
     /// Batches rejected as out of sequence although all earlier ones were acknowledged, each with the node incarnation.
     pub sequences_lost: Vec<(usize, RecordId)>,
@@ -203,7 +204,7 @@ pub enum End {
 pub struct MetadataFault {
     /// The node incarnation that responded.
     pub incarnation: usize,
-    /// A description of the difference.
+    /// How the Metadata response differed from the expected topics.
     pub what: String,
 }
 
@@ -216,7 +217,7 @@ pub struct Counts {
     pub seen: u64,
     /// Node starts that completed.
     pub starts: u64,
-    /// Power losses with the process running.
+    /// The number of simulated power losses that occurred while the node's process was running.
     pub power_losses: u64,
     /// Kills.
     pub kills: u64,
@@ -224,7 +225,7 @@ pub struct Counts {
     pub clean_stops: u64,
     /// Injected disk errors.
     pub disk_faults: u64,
-    /// Acknowledged records that were lost and were allowed to be.
+    /// The number of acknowledged records whose loss did not violate a durability guarantee.
     pub lost_rightly: u64,
     /// Assignments that group members received.
     pub assignments: u64,
@@ -335,7 +336,7 @@ pub struct History {
     pub hoarded: Vec<String>,
     /// Auxiliary files were damaged, which may include the log start offset checkpoint.
     pub damaged: bool,
-    /// The run has several brokers and counts as one incarnation. Any failover may lose uncommitted records.
+    /// Whether the run has several brokers. Node restarts are then not tracked separately, and any failover may lose uncommitted records.
     pub replicated: bool,
     /// The run uses tiered storage.
     pub tiered: bool,
@@ -346,7 +347,7 @@ pub struct History {
 }
 
 impl History {
-    /// The index of the node's current incarnation.
+    /// The zero-based number of the node's current process run, which increases with each restart.
     #[must_use]
     pub fn incarnation(&self) -> usize {
         self.incarnations.len().saturating_sub(1)
@@ -364,7 +365,7 @@ impl History {
         group
     }
 
-    /// Whether a power loss or failover may have lost uncommitted records in incarnation `incarnation` or later.
+    /// Whether a power loss or failover may have lost uncommitted records during the node's run number `incarnation` or a later run.
     #[must_use]
     pub fn forgot_since(&self, incarnation: usize) -> bool {
         self.replicated || self.incarnations.iter().skip(incarnation).any(|end| *end == End::PowerLoss)

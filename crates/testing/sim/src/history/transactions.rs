@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{PartitionId, RecordId};
 
-/// Producer id and epoch, in the order in which the coordinator gives them.
+/// A producer id and epoch. The tuples sort in the order in which the coordinator issues them.
 pub type Producer = (i64, i16);
 
 /// A transaction's outcome, as known to its producer.
@@ -25,7 +25,7 @@ pub enum Outcome {
 /// One transaction.
 #[derive(Clone, Debug, Default)]
 pub struct Transaction {
-    /// The number of its transactional id.
+    /// The index of the transactional id that the transaction belongs to.
     pub id: u32,
     /// The outcome, as known to the producer.
     pub outcome: Outcome,
@@ -57,7 +57,7 @@ pub struct FetchedOffsets {
     pub incarnation: usize,
     /// The transactional id.
     pub id: u32,
-    /// The last acknowledged transaction with offsets at the time of the request.
+    /// The latest transaction with consumer offsets whose commit was acknowledged before this OffsetFetch was sent.
     pub floor: Option<u32>,
     /// The transaction that committed the returned offsets; `None` if there are none.
     pub transaction: Option<u32>,
@@ -68,7 +68,7 @@ pub struct FetchedOffsets {
 pub struct LastCommitted {
     /// Offsets of the records that a `read_committed` consumer gets.
     pub records: BTreeMap<(PartitionId, RecordId), Vec<i64>>,
-    /// For each transactional id with committed offsets, the transaction that committed them.
+    /// Maps each transactional id that has committed consumer offsets to the number of the transaction that committed them.
     pub offsets: BTreeMap<u32, u32>,
 }
 
@@ -106,7 +106,7 @@ impl TransactionHistory {
         *newest = producer.max(*newest);
     }
 
-    /// The last transaction of an id with offsets whose commit was acknowledged.
+    /// The number of a transactional id's last committed transaction that included consumer offsets.
     #[must_use]
     pub fn last_with_offsets(&self, id: u32) -> Option<u32> {
         let committed = self.transactions.iter().rev().find(|(_, transaction)| {
@@ -115,7 +115,7 @@ impl TransactionHistory {
         committed.map(|(number, _)| *number)
     }
 
-    /// Whether any record of a transaction is committed in the final read.
+    /// Whether the final read of committed data, at the end of the simulation, returned any record of this transaction.
     #[must_use]
     pub fn is_there(&self, number: u32) -> bool {
         let Some(last) = self.last.last() else { return false };

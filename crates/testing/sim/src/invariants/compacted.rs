@@ -10,7 +10,7 @@ use crate::history::{History, LastRead, PartitionHistory};
 struct LatestRecord {
     offset: i64,
     tombstone: bool,
-    /// A later tombstone may exist, whose offset or survival is unknown.
+    /// Whether compaction may have removed this record because of a later tombstone for its key, whose offset or durability is unknown.
     may_be_deleted: bool,
 }
 
@@ -53,7 +53,7 @@ fn wrong(newest: &BTreeMap<u32, LatestRecord>, read: &LastRead) -> Option<String
         match last {
             Some(last) if last >= newest.offset => None,
             None if newest.tombstone || newest.may_be_deleted => None,
-            // The record is below the log start offset.
+            // A key may be missing if its latest record is below the log start offset.
             None if newest.offset < read.start => None,
             Some(last) if newest.tombstone => Some(format!(
                 "the key of the record at {last} was deleted at {}: the log has {}..{}",

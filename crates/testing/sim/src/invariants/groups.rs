@@ -1,6 +1,7 @@
 //! The invariants of consumer groups.
 //!
-//! Each invariant was seen to find a bug that was planted in the coordinator, in the first 40 seeds:
+//! The table shows, for each invariant, a bug that was deliberately injected into the group coordinator, and in how many of the first 40
+//! simulation seeds the invariant detected it:
 //!
 //! | invariant | found | in seeds |
 //! |---|---|---:|
@@ -89,7 +90,7 @@ fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String>
         ));
     }
     let floor = floor.filter(|floor| sent.order < floor.order)?;
-    // A commit without a response may take effect at any time during that node incarnation.
+    // Allow an older offset if its commit got no response, because that commit may take effect at any time until the node restarts.
     let may_be_late = !sent.answered && sent.incarnation >= floor.incarnation;
     (!may_be_late).then(|| {
         format!("{place}: {sent:?} in incarnation {incarnation}, and {floor:?} was acknowledged before")

@@ -5,8 +5,8 @@ use crate::history::{History, LastRead, PartitionHistory, PartitionId, Retention
 
 pub(super) fn deleted_stays_deleted(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // The log start offset is stored only in its checkpoint file. As in Apache Kafka, a follower confirms a deletion before it writes
-    // its checkpoint.
+    // Skip runs with damaged files or replication, where the log start offset may legitimately move back: it is stored only in a
+    // checkpoint file, and a follower confirms a deletion before writing that file, as in Apache Kafka.
     for (place, partition) in kept(history).filter(|_| !history.damaged && !history.replicated) {
         let told = partition.deletions.told;
         let back = partition.last_reads.iter().find(|read| read.start < told);
@@ -41,15 +41,17 @@ fn too_early(
         Retention::All => {
             Some(format!("the log starts at {start}, but DeleteRecords requested at most {asked}"))
         }
-        // Compaction also removes recent records, and can shrink the log at any time.
+        // Skip the retention check for compacted topics, because compaction also removes recent records and can shrink the log at any
+        // time.
         _ if history.is_compacted(place) => None,
         Retention::Bytes(limit) => {
-            // A power loss can drop the log's tail after retention has deleted its head.
+            // Skip the size check after a power loss, failover or disk fault, which can drop the log's tail after retention has deleted
+            // its head.
             let whole = !history.forgot_since(0) && history.counts.disk_faults == 0;
             (whole && read.bytes < limit)
                 .then(|| format!("{} bytes are left with retention.bytes={limit}", read.bytes))
         }
-        // The clocks of a cluster drift.
+        // Skip the time-based retention check in a cluster, because the nodes' clocks drift.
         Retention::Time(_) if history.replicated => None,
         Retention::Time(limit_ms) => {
             let gone = partition.sent.values().filter(|sent| {
@@ -80,7 +82,8 @@ pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
             violations.push(format!("{place} is in {:?}", partition.lies));
             continue;
         }
-        // A future replica's directory is not durable, and a failed log directory accepts no moves.
+        // Require an accepted move to complete only without power losses and disk faults: a future replica's directory is not durable,
+        // and a failed log directory accepts no moves.
         let sure = |it: &&crate::history::Move| {
             it.taken && !history.forgot_since(it.incarnation) && history.counts.disk_faults == 0
         };

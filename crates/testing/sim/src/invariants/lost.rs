@@ -12,7 +12,8 @@ pub(super) fn no_acknowledged_record_lost(history: &History) -> Vec<String> {
             let there: BTreeSet<RecordId> = read.records.iter().filter_map(|seen| seen.id).collect();
             let lost = partition.sent.iter().filter_map(|(id, sent)| {
                 let acknowledged = sent.acknowledged.filter(|it| history.must_survive(it))?;
-                // Another invariant checks the log start offset. A duplicate's offset is unknown.
+                // Exempt records below the log start offset, which another invariant checks. A record acknowledged as a duplicate has no
+                // known offset, so it is exempt once the log start offset has advanced.
                 let before = acknowledged.offset.map_or(read.start > 0, |offset| offset < read.start);
                 (!there.contains(id) && !before).then_some((id, acknowledged))
             });
@@ -50,7 +51,7 @@ pub(super) fn acknowledged_where_told(history: &History) -> Vec<String> {
                     break;
                 }
                 None if offset < read.start => {}
-                // Another invariant reports the missing record.
+                // Stop at a missing record without reporting it, because the invariant for lost records does that.
                 None => break,
             }
         }

@@ -19,7 +19,7 @@ pub(super) fn latest_covers_acknowledged(history: &History) -> Vec<String> {
 
 pub(super) fn time_finds_first(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // A compacted log may change between the read and the ListOffsets request.
+    // Skip compacted topics, whose logs may change between the read and the ListOffsets request.
     for (place, partition) in complete(history) {
         for read in &partition.last_reads {
             for &(timestamp, found) in &read.by_time {
@@ -38,8 +38,8 @@ pub(super) fn time_finds_first(history: &History) -> Vec<String> {
 
 pub(super) fn producer_state_survives(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // As in Apache Kafka, compaction is guaranteed to keep only a producer's last batch, so resending an older one after a restart may
-    // fail as out of order. The same applies to batches below the log start offset.
+    // Skip partitions with compaction, retention or DeleteRecords. As in Apache Kafka, resending a removed batch after a restart may fail
+    // as out of order; compaction is guaranteed to keep only a producer's last batch.
     let whole = |(place, partition): &(&PartitionId, &PartitionHistory)| {
         history.retention(**place) == Retention::All && partition.deletions.asked == 0
     };

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use super::kept;
 use crate::history::{ConsumedRecord, History, PartitionId, Retention};
 
-/// Whether data that was visible in node incarnation `incarnation` may differ in the later incarnation `then`.
+/// Whether records visible in the node's run `incarnation` may be gone in the later run `then`: power was lost in between, and the
+/// topic's acknowledgements do not wait for the disk.
 fn may_forget(history: &History, place: PartitionId, incarnation: usize, then: usize) -> bool {
     use crate::history::End;
     let incarnations = history.incarnations.get(incarnation..then).unwrap_or_default();
@@ -42,7 +43,7 @@ pub(super) fn high_watermark_monotonic(history: &History) -> Vec<String> {
         let mut highest = (0, 0);
         for &(incarnation, high_watermark) in &partition.high_watermarks {
             let (before, known) = highest;
-            // Responses to two consumers may arrive out of order within one node incarnation.
+            // Allow a lower high watermark if the node has not restarted, because responses to two consumers may arrive out of order.
             if high_watermark < known && before == incarnation {
                 continue;
             }
@@ -78,10 +79,10 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
         let [before, after] = partition.last_reads.as_slice() else { continue };
-        // Retention continues between the two reads, independently on each replica.
+        // Allow different log start offsets before and after the restart, because retention keeps running, independently on each replica.
         let moves_on =
             history.retention(*place) != Retention::All && (after.start > before.start || history.replicated);
-        // A deletion that was never acknowledged may have reached one replica and not another.
+        // Also allow different log start offsets after an unacknowledged DeleteRecords, which may have reached only some replicas.
         let is_in_doubt = |start| (partition.deletions.told..=partition.deletions.asked).contains(&start);
         let moves_on =
             moves_on || history.replicated && is_in_doubt(before.start) && is_in_doubt(after.start);
@@ -93,7 +94,8 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
         let same = (before.start == after.start || moves_on)
             && before.end == after.end
             && match history.is_compacted(*place) {
-                // Compaction continues between the two reads, and another replica may have compacted less.
+                // A compacted log may have fewer records after the restart. In a cluster it may also have more, because another replica
+                // may have compacted less.
                 true => history.replicated || is.iter().all(|record| was.contains(record)),
                 false => was == is,
             };

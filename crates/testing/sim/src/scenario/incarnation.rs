@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(3);
 /// The free space left on a full disk.
 const LITTLE_ROOM: u64 = 20_000;
 
-/// Starts an incarnation.
+/// Starts a new process of the simulated node, and a client that checks its topic metadata.
 pub(super) fn begin(world: &mut World, with_faults: bool) {
     world.history.borrow_mut().incarnations.push(End::None);
     let slow = with_faults && world.swarm.slow_appends;
@@ -25,7 +25,7 @@ pub(super) fn begin(world: &mut World, with_faults: bool) {
     world.server.start(move |runtime, broker| async move {
         history.borrow_mut().counts.starts += 1;
         let auditing = async move {
-            // If the audit gets no response, the next incarnation repeats it.
+            // Ignore a lost response: the check of the topic metadata is repeated after the node's next start.
             let _ = audit::audit(&client).await;
         };
         sim.driver().spawn_detached("audit", auditing);
@@ -76,7 +76,7 @@ pub(super) async fn run(world: &mut World) {
         }
     }
     world.sim.set_link(world.server.node(), world.clients, true);
-    // The machine is off for a while.
+    // Leave the node down for a random time before its restart.
     let off = Duration::from_micros(world.random.below(20_000));
     world.sim.driver().sleep(off).await;
 }

@@ -45,15 +45,15 @@ pub enum Planted {
     SyncsLie,
     /// Records are treated as durable although they were acknowledged from memory.
     MemoryTakenForDisk,
-    /// Producers that count as idempotent send no sequences.
+    /// Injected bug: producers send no sequence numbers, although the checker treats them as idempotent.
     NoSequences,
-    /// Syncs of committed offsets succeed and make nothing durable.
+    /// Injected bug: disk syncs of committed consumer offsets report success but make nothing durable.
     OffsetsSyncsLie,
     /// The leader of a group gives a partition to two members.
     AssignsTwice,
-    /// Topics retain a tenth of the expected bytes.
+    /// Injected bug: topics retain only a tenth of the bytes that the checker expects.
     KeepsTooLittle,
-    /// Topics retain records for a tenth of the expected time.
+    /// Injected bug: topics retain records for only a tenth of the time that the checker expects.
     KeepsTooShortly,
     /// Topics retain records past their retention limit.
     KeepsTooMuch,
@@ -61,7 +61,7 @@ pub enum Planted {
     StartsSyncsLie,
     /// Partitions are moved to the wrong log directory.
     MovesElsewhere,
-    /// Data appended during a sync is treated as synced.
+    /// Injected bug: data appended during a sync is wrongly treated as synced.
     SyncsForget,
     /// A bug in the product's own code.
     InProduct(PlantedBug),
@@ -129,9 +129,9 @@ pub fn run(seed: u64, planted: Planted) -> Report {
 fn faults_for_bug(bug: PlantedBug) -> Swarm {
     let swarm = Swarm { transactions: true, ..Swarm::none(3) };
     match bug {
-        // A decision that is persisted too late is lost only in a power loss.
+        // Inject power losses, because only they lose a commit or abort decision that was acknowledged before it was synced.
         PlantedBug::AnswersBeforeDecision => Swarm { power_losses: true, incarnations: 16, ..swarm },
-        // The crash must fall between a transaction's decision and its markers.
+        // Crash often, because this bug shows only if a crash falls between a transaction's commit or abort decision and its markers.
         PlantedBug::PreparedForgotten => {
             Swarm { kills: true, power_losses: true, steps: 3, incarnations: 16, ..swarm }
         }
@@ -190,7 +190,7 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
         let (node, clients) = (world.server.node(), world.clients);
         play(world).await;
         let trace = (sim.trace_hash(), sim.trace_events());
-        // Break the reference cycle between the machines' tasks and the simulation.
+        // Kill both simulated machines, because their tasks and the simulation reference each other and would otherwise leak.
         sim.kill(node);
         sim.kill(clients);
         trace
@@ -249,7 +249,7 @@ async fn rest(
     incarnation::begin(world, false);
     serving(world).await?;
     let ending = async {
-        // Workloads whose topics are only now being created must also get time to work.
+        // Wait until all topics exist, so that workloads that are still creating theirs also get time to run.
         while kept.borrow().len() < topics_at_least || transacts != world.transactional.borrow().is_some() {
             runtime.sleep(POLL_INTERVAL).await;
         }
@@ -330,7 +330,7 @@ fn start_workloads(
                 let by_time = world.planted == Planted::KeepsTooShortly;
                 faults::limit(&mut world.reshaping, &mut configs, by_time);
             }
-            // With a single segment, only the checkpoint records the log start offset.
+            // Use the default topic settings, so that the log has one segment and only the checkpoint records its start offset.
             Planted::StartsSyncsLie => configs.clear(),
             _ if world.swarm.shrinks => {
                 faults::keep_less(&world.swarm, &mut world.reshaping, &mut configs);
@@ -382,7 +382,7 @@ struct LogAdminWorkloads {
 fn reshapers(world: &mut World) -> LogAdminWorkloads {
     let directories = if world.swarm.moves { world.server.directories() } else { Vec::new() };
     let deletes_records = match world.planted {
-        // DeleteRecords would mask the effect of retention.
+        // Disable DeleteRecords, which would mask an injected retention bug.
         Planted::KeepsTooLittle | Planted::KeepsTooShortly => false,
         Planted::StartsSyncsLie => true,
         _ => world.swarm.shrinks && !world.reshaping.chance(3),
@@ -413,7 +413,7 @@ impl LongLivedTopic {
         }
         let consumer = consumer::Consumer::new(client.clone(), self.consumer, switch.clone(), topics);
         tasks.push(runtime.spawn_local("consumer", consumer.run()));
-        // As in Apache Kafka, DeleteRecords is rejected for a compact-only topic.
+        // Send no DeleteRecords to a compact-only topic, which rejects it as in Apache Kafka.
         let only_compacted = self.new.configs.get("cleanup.policy").is_some_and(|policy| policy == "compact");
         if self.reshapers.deletes_records && !only_compacted {
             let deleting = delete_records(client.clone(), switch.clone(), topic.clone());

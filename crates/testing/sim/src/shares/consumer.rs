@@ -50,7 +50,7 @@ pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
             }
         }
         if !assigned.is_empty() {
-            // Locks belong to a session. A new member id per session prevents it from inheriting the previous session's locks.
+            // Use a new member id for each share session, so that the session does not inherit the previous one's record locks.
             let (member, partition) = (format!("member-{number}-{session}"), random.pick(&assigned));
             if let Err(lost) = Session::run(&workload, member, partition, &mut random).await {
                 client.tell(format_args!("share consumer {number}, partition {partition}: {lost}"));
@@ -139,7 +139,8 @@ impl<'a> Session<'a> {
         self.workload.true_epoch(self.broker, self.partition)
     }
 
-    /// Ends the session after an error, and notes one that is not in `EXPECTED` or `also`.
+    /// Checks a response's error code. Any error ends the share session; one that is in neither `EXPECTED` nor `also` is also recorded as
+    /// unexpected.
     fn check(&self, api: &str, code: i16, also: &[ErrorCode]) -> Result<(), Lost> {
         let error = ErrorCode::from_code(code);
         if error == ErrorCode::None {

@@ -13,7 +13,7 @@ pub(super) type RecordId = (i32, i64);
 pub(super) struct Delivery {
     pub record: RecordId,
     pub key: Vec<u8>,
-    /// How long after its arrival the record was due by its header; negative if it was overdue.
+    /// The scheduled delivery time in the record's header minus the time at which the consumer received it; negative if it was overdue.
     pub due_in_ms: Option<i64>,
     pub count: i16,
     /// The broker's leader epoch, if it was the same when the fetch was sent and when its response arrived.
@@ -27,9 +27,10 @@ pub(super) struct Delivery {
 pub(super) struct Acknowledgement {
     pub kind: AcknowledgeType,
     pub sent: Duration,
-    /// When the broker reported success.
+    /// When the broker confirmed this acknowledgement; `None` if it has not.
     pub confirmed: Option<Duration>,
-    /// The session, the leader epoch and the lock all lasted until the broker had the acknowledgement.
+    /// Whether the share session, the leader epoch and the acquisition lock all stayed valid until the broker received the
+    /// acknowledgement.
     pub lock_was_valid: bool,
 }
 
@@ -46,7 +47,7 @@ pub(super) struct ShareHistory {
 }
 
 pub(super) struct End {
-    /// By partition: the group has finished all records before these.
+    /// For each partition, the offset below which the share group has finished all records.
     pub end_offsets: BTreeMap<i32, i64>,
     pub dead_letters: BTreeSet<RecordId>,
 }

@@ -79,7 +79,8 @@ fn backs_off(plan: &SharePlan, first: &Delivery, second: &Delivery) -> Result<()
     let Some(release) = acknowledged(first, Release).filter(|it| it.confirmed.is_some()) else {
         return Ok(());
     };
-    // After its lock has expired, a release succeeds without effect if another member has finished the record meanwhile.
+    // Skip the back-off check if the record's lock may have expired before the release: the release succeeds without effect if another
+    // member has finished the record meanwhile.
     if !release.lock_was_valid && release.confirmed.is_some_and(|at| second.received < at) {
         return Ok(());
     }
@@ -98,7 +99,8 @@ fn is_due(delivery: &Delivery) -> Result<(), Violation> {
     })
 }
 
-/// A record is delivered only after each earlier one of its key is finished for good.
+/// Checks that a record is delivered only after every earlier record with the same key was accepted or archived, and that those are not
+/// redelivered.
 fn keys_in_order(records: &ByRecord<'_>, end: Option<&End>) -> Result<(), Violation> {
     let mut previous: BTreeMap<(i32, &[u8]), &[&Delivery]> = BTreeMap::new();
     for ((partition, _), deliveries) in records {
@@ -121,7 +123,8 @@ fn keys_in_order(records: &ByRecord<'_>, end: Option<&End>) -> Result<(), Violat
 
 /// With a dead-letter topic, each record was accepted, has a dead letter, or was deleted.
 ///
-/// With `latest`, that holds from the first delivered record of the topic's original partitions, and for all of an added partition.
+/// With `share.auto.offset.reset=latest`, the check starts at the first delivered record in the topic's original partitions, and at
+/// offset 0 in added partitions.
 fn all_finished(
     plan: &SharePlan,
     history: &ShareHistory,

@@ -1,6 +1,7 @@
 //! A share group under cluster faults: its clients, their history and its invariants.
 //!
-//! [`cluster::run_shares`](crate::cluster::run_shares) runs these seeds. Each enables a random subset of the extensions.
+//! [`cluster::run_shares`](crate::cluster::run_shares) runs the share group simulation. Each seed enables a random subset of Headwater's
+//! share group extensions.
 
 mod consumer;
 mod history;
@@ -25,7 +26,7 @@ use history::ShareHistory;
 const GROUP: &str = "workers";
 const TOPIC: &str = "jobs";
 const DEAD_LETTER_TOPIC: &str = "dlq.jobs";
-/// `group.share.record.lock.duration.ms`.
+/// How long a consumer holds the lock on an acquired record (`group.share.record.lock.duration.ms`).
 const LOCK: Duration = Duration::from_millis(1_500);
 
 /// The group, its topic and its consumers.
@@ -35,17 +36,17 @@ pub struct SharePlan {
     pub partitions: i32,
     /// The number of consumers.
     pub consumers: u64,
-    /// `share.delivery.count.limit`.
+    /// The maximum number of deliveries of a record (`share.delivery.count.limit`).
     pub delivery_limit: u64,
-    /// `headwater.share.retry.backoff.ms`.
+    /// The initial delay before a released record is redelivered (`headwater.share.retry.backoff.ms`).
     pub backoff_ms: u64,
-    /// `headwater.share.ordering=key`.
+    /// Whether records with the same key are delivered in order (`headwater.share.ordering=key`).
     pub order_by_key: bool,
-    /// `headwater.share.deliver.at.enable`.
+    /// Whether a record header can schedule the record's delivery time (`headwater.share.deliver.at.enable`).
     pub deliver_at: bool,
     /// The group has a dead-letter topic.
     pub dead_letters: bool,
-    /// The start of each partition is deleted once, whether it is consumed or not.
+    /// Whether to send one DeleteRecords request per partition, even if its records are not yet consumed.
     pub deletes_records: bool,
     /// `share.auto.offset.reset` is `latest`, the default, and not `earliest`.
     pub starts_at_latest: bool,
@@ -95,7 +96,7 @@ struct Workload {
     plan: SharePlan,
     servers: Vec<Server>,
     topic_id: Uuid,
-    /// Producers end at `Finishing`, consumers at `Over`.
+    /// The workload's stop signal: producers stop at `Finishing`, and consumers at `Over`.
     switch: Switch,
     history: Rc<RefCell<ShareHistory>>,
 }

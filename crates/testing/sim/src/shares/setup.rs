@@ -36,7 +36,7 @@ const KEYS: u64 = 12;
 const MAX_DELAY_MS: u64 = 5_000;
 
 pub(super) async fn run(mut workload: Workload) {
-    // Configure first, so that any broker that knows the topics also knows the settings.
+    // Configure the share group before creating its topics, so that any broker that knows the topics also has the settings.
     retry(&workload.client, async || configure(&workload).await).await;
     let dead_letter_topic = create_topic(&workload, DEAD_LETTER_TOPIC, 1).await.id;
     let mut topic = create_topic(&workload, TOPIC, workload.plan.partitions).await;
@@ -68,7 +68,7 @@ pub(super) async fn run(mut workload: Workload) {
     workload.history.borrow_mut().end = Some(End { end_offsets, dead_letters });
 }
 
-/// Adds the plan's partitions at some time after the first delivery. Returns the topic's partition count.
+/// Adds `plan.added_partitions` partitions to the topic at a random time after the first delivery. Returns the topic's partition count.
 async fn add_partitions(workload: &Workload, topic: &mut Topic) -> i32 {
     let Workload { client, plan, switch, .. } = workload;
     while !workload.has_begun() && switch.stage() == Stage::Running {
@@ -137,18 +137,20 @@ async fn create_topic(workload: &Workload, name: &str, partitions: i32) -> Topic
     create(&workload.client, &workload.switch, &topic).await.expect("the workload is not over")
 }
 
-/// Creates `__consumer_offsets`.
+/// Sends FindCoordinator for the group, which creates `__consumer_offsets`.
 async fn find_coordinator(client: &Client) -> Result<(), Lost> {
     let request = FindCoordinatorRequest { coordinator_keys: vec![GROUP.to_owned()], ..Default::default() };
     let response: FindCoordinatorResponse = client.ask(4, &request).await?;
     succeeded("FindCoordinator", response.coordinators[0].error_code)
 }
 
-/// A batch that fails is not repeated; the invariants cover every offset of the log, acknowledged or not.
+/// Produces batches to one partition. Failed batches are not retried, because the invariants check every offset in the log, acknowledged
+/// or not.
 async fn produce(workload: Rc<Workload>, partition: i32) {
     let (client, mut random) = (&workload.client, Random::new(workload.client.runtime.random_u64()));
     let (delete_at, mut batches) = (workload.plan.deletes_records.then(|| random.between(5, 30)), 0);
-    // A group that starts at the end gets only records that are written after its first fetch.
+    // With `share.auto.offset.reset=latest`, keep producing until the first delivery, because the group gets only records written after
+    // its first fetch.
     let awaits_group = || workload.plan.starts_at_latest && !workload.has_begun();
     while batches == 0
         || ((batches < MAX_BATCHES || awaits_group()) && workload.switch.stage() == Stage::Running)
@@ -189,7 +191,7 @@ async fn delete_records(workload: &Workload, partition_index: i32, offset: i64) 
     workload.history.borrow_mut().deleted_before.insert(partition_index, offset);
     let partitions = vec![delete::DeleteRecordsPartition { partition_index, offset }];
     let topics = vec![delete::DeleteRecordsTopic { name: TOPIC.to_owned(), partitions }];
-    // The history allows for either outcome.
+    // Ignore the DeleteRecords result: the invariants allow the records to be either deleted or kept.
     let _: Result<DeleteRecordsResponse, Lost> =
         workload.client.ask(2, &delete::DeleteRecordsRequest { topics, timeout_ms: 1_000 }).await;
 }

@@ -27,7 +27,7 @@ pub async fn audit(client: &Client) -> Result<(), Lost> {
     let found: BTreeMap<Uuid, &MetadataResponseTopic> =
         answer.topics.iter().map(|topic| (topic.topic_id, topic)).collect();
     for (id, topic) in &expected {
-        // The topic's deletion, or more partitions, may have been requested meanwhile.
+        // Reload the topic's expected state, because its deletion or more partitions may have been requested during the Metadata request.
         let now = history.topics.get(id).unwrap_or(topic);
         let topic = &TopicHistory { deleting: now.deleting, growing_to: now.growing_to, ..topic.clone() };
         if let Some(what) = compare(topic, found.get(id).copied()) {
@@ -62,7 +62,7 @@ fn compare(expected: &TopicHistory, found: Option<&MetadataResponseTopic>) -> Op
 
 fn note_epochs(history: &mut History, incarnation: usize, id: Uuid, topic: &MetadataResponseTopic) {
     for partition in &topic.partitions {
-        // A leaderless partition has the epoch of its previous leader.
+        // Skip leaderless partitions, which report the epoch of their previous leader.
         if partition.leader_id < 0 {
             continue;
         }

@@ -23,7 +23,7 @@ use crate::history::{OutOfRange, PartitionId};
 const TOPIC_IDS_FROM: i16 = 13;
 /// ListOffsets: the offset after the last record.
 pub const LATEST: i64 = -1;
-/// ListOffsets: the first record.
+/// The ListOffsets timestamp that requests the earliest offset.
 pub const EARLIEST: i64 = -2;
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
@@ -97,7 +97,7 @@ impl Consumer {
 
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
-        // It is unknown whether the broker processed the previous connection's last request.
+        // Start a new fetch session, because it is unknown whether the broker processed the previous connection's last request.
         self.fetch_session.reset();
         while self.switch.stage() == Stage::Running {
             self.client.pause(self.plan.think).await;

@@ -27,7 +27,7 @@ pub async fn delete_records(client: Client, switch: Switch, topic: Topic) {
         client.pause(PAUSE).await;
         let partition = random.below(topic.partitions as u64) as i32;
         let place = PartitionId { topic: topic.id, partition };
-        // A deletion may take effect without a response, so it is recorded before it is sent.
+        // Ignore a lost response. The deletion may still take effect, so `once` records it in the history before sending it.
         let _ = once(&client, &topic, place, &mut random).await;
     }
 }

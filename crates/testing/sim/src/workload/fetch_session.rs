@@ -48,7 +48,7 @@ impl FetchSession {
     pub fn answered(&mut self, error_code: i16, session_id: i32) -> Result<bool, ErrorCode> {
         match ErrorCode::from_code(error_code) {
             ErrorCode::None if self.epoch == NO_SESSION => Ok(true),
-            // The node's session cache may be full.
+            // Continue without a fetch session if the broker created none, as when its session cache is full.
             ErrorCode::None if session_id == 0 && self.epoch == 0 => Ok(true),
             ErrorCode::None => {
                 self.id = session_id;

@@ -43,7 +43,7 @@ pub struct Switch {
     stage: Rc<Cell<Stage>>,
 }
 
-/// The requested state of the workloads.
+/// Tells the simulated clients whether to keep running, finish their pending work, or stop.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
     /// Keep running.

@@ -35,7 +35,7 @@ pub async fn move_about(
         let place = PartitionId { topic: topic.id, partition };
         let chosen = random.below(directories.len() as u64) as usize;
         let path = directories[(chosen + usize::from(astray)) % directories.len()].clone();
-        // Without a response, the partition's location is unknown.
+        // Ignore a lost AlterReplicaLogDirs response; the history then treats the partition's log directory as unknown.
         let _ = once(&client, &topic, place, &directories[chosen], path).await;
     }
 }
@@ -66,7 +66,7 @@ async fn once(
             history.counts.moves += 1;
             history.partition(place).moved = Some(Move { taken: true, ..moved });
         }
-        // The replica's log does not exist yet, or no longer exists.
+        // Tolerate REPLICA_NOT_AVAILABLE: the replica's log does not exist yet, or no longer exists.
         ErrorCode::ReplicaNotAvailable => {}
         code if is_passing(code) => {}
         code => {

@@ -1,7 +1,7 @@
 //! A producer that retries indefinitely: idempotent with acks=all, or non-idempotent with acks=1.
 //!
-//! It keeps up to five requests in flight, each with batches for one or more partitions. It resends unacknowledged batches in order and
-//! with the same sequences, across reconnects and node restarts.
+//! The simulated producer keeps up to five requests in flight, each with batches for one or more partitions. It resends unacknowledged
+//! batches in order and with the same sequences, across reconnects and node restarts.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -159,7 +159,7 @@ impl Producer {
         for step in 0..self.queues.len() {
             let index = (start + step) % self.queues.len();
             let queue = &mut self.queues[index];
-            // Without sequences, ordering requires a single in-flight batch.
+            // Without idempotence, keep at most one batch per partition in flight, to preserve the order.
             if parts.len() == most || (!self.plan.idempotent && queue.sent > 0) {
                 continue;
             }
@@ -276,7 +276,7 @@ impl Producer {
         ));
         let was_rewinding = std::mem::replace(&mut queue.rewinding, true);
         if !self.plan.idempotent {
-            // The batch may have been appended anyway, and will be resent.
+            // Allow duplicates of the failed batch: it may have been appended, and will be resent without idempotence.
             mark_repeated(&self.client, queue, self.plan.number, 1);
         }
         match code {
@@ -293,7 +293,7 @@ impl Producer {
                 self.forget_identity();
                 Some(Lost("a new producer id or epoch is needed".to_owned()))
             }
-            // An earlier batch failed.
+            // Resend the batch: its sequence number is out of order only because an earlier batch failed.
             ErrorCode::OutOfOrderSequenceNumber => None,
             code if is_passing(code) => None,
             code => {
@@ -304,7 +304,8 @@ impl Producer {
         }
     }
 
-    /// The log lost this producer's state. Unacknowledged batches may have been appended, and are resent under a new producer id.
+    /// Drops the producer id after the broker has lost its state. Unacknowledged batches are resent under a new id, so they may be
+    /// duplicated.
     fn forget_identity(&mut self) {
         self.identity = None;
         for queue in &mut self.queues {

@@ -12,11 +12,11 @@ use crate::history::PartitionId;
 /// A batch that is not acknowledged.
 #[derive(Clone, Debug)]
 pub struct Batch {
-    /// The number of the batch's first record.
+    /// The serial number that the workload's producer gave the batch's first record. It also identifies the batch.
     pub first: u64,
     /// The batch's records.
     pub drafts: Vec<UnsentRecord>,
-    /// Sequence of its first record.
+    /// The sequence number of the batch's first record.
     pub base_sequence: i32,
     /// How its records are compressed.
     pub codec: Codec,
@@ -37,7 +37,8 @@ pub struct Queue {
     next_sequence: i32,
     /// The first record of the latest batch that was acknowledged.
     newest_acknowledged: u64,
-    /// The log has state for this producer. Until then it accepts any sequence, so only one batch may be in flight.
+    /// Whether the partition has state for this producer. Until it does, the broker accepts any sequence number, so only one batch may be
+    /// in flight.
     pub known: bool,
     /// A batch failed: sending pauses until all in-flight batches have a response, then restarts from the first.
     pub rewinding: bool,
@@ -87,12 +88,13 @@ impl Queue {
         self.sent = self.sent.saturating_sub(1);
         self.newest_acknowledged = self.newest_acknowledged.max(first);
         let batch = self.batches.remove(at);
-        // A batch that awaits a retry must not be overtaken by more batches than the log's producer state retains.
+        // Limit sending to one in-flight batch while an earlier batch awaits a retry. Otherwise later batches could evict it from the
+        // broker's producer state.
         self.known = self.batches.front().is_none_or(|next| next.first > self.newest_acknowledged);
         batch
     }
 
-    /// Everything from the first batch on is to be sent again, for example over a new connection.
+    /// Marks all queued batches as unsent, so that they are resent in order, for example on a new connection.
     pub fn rewind(&mut self) {
         self.sent = 0;
         self.rewinding = false;

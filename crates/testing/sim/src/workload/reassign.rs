@@ -13,15 +13,15 @@ use headwater_runtime::Random;
 use super::{Stage, Switch};
 use crate::client::{Client, Lost};
 
-/// Longest pause between two changes.
+/// The longest pause between two partition reassignments.
 const PAUSE: Duration = Duration::from_millis(300);
 const REPLICAS: usize = 3;
 
-/// Requests random changes until `switch` stops it.
+/// Requests random partition reassignments until `switch` stops the workload.
 pub async fn reassign(client: Client, switch: Switch, brokers: Vec<i32>) {
     let mut random = Random::new(client.runtime.random_u64());
     while switch.stage() == Stage::Running {
-        // The result is ignored: no record may be lost in either case.
+        // Ignore the result, because no record may be lost whether or not the reassignment or election succeeds.
         let _ = once(&client, brokers.clone(), &mut random).await;
         client.pause(PAUSE).await;
     }

@@ -20,7 +20,7 @@ const MAX_BATCH: usize = 16 << 20;
 pub struct UnsentRecord {
     /// Key, or null.
     pub key: Option<Vec<u8>>,
-    /// Value: identity and padding. Without one, a header has the identity.
+    /// The record's value: its encoded identity and padding. For a tombstone (`None`), a header holds the identity.
     pub value: Option<Vec<u8>>,
     /// The encoded topic id, partition, producer and record number.
     pub identity: Vec<u8>,
@@ -89,9 +89,9 @@ fn checksum(key: Option<&[u8]>, value: Option<&[u8]>) -> u32 {
 /// A producer id and epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// −1 without idempotence.
+    /// The producer id; −1 without idempotence.
     pub producer_id: i64,
-    /// −1 without idempotence.
+    /// The producer epoch; −1 without idempotence.
     pub producer_epoch: i16,
 }
 

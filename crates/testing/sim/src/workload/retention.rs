@@ -15,7 +15,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The maximum segment size of topics with size-based retention.
 pub const SEGMENT_BYTES: u64 = 60_000;
 
-/// Records the logs that stay above their retention limit after writes have stopped.
+/// Waits for retention after writes have stopped. Logs that still exceed their size limit at the timeout are recorded in the history.
 ///
 /// # Errors
 /// [`Lost`] if the node does not respond.
@@ -44,7 +44,8 @@ async fn too_large(client: &Client, topics: &[Topic]) -> Result<Vec<String>, Los
             let place = PartitionId { topic: topic.id, partition: partition.partition_index };
             let most = match history.retention(place) {
                 Retention::All => continue,
-                // An excess smaller than the oldest segment is not deleted.
+                // Allow one segment above `retention.bytes`, because retention does not delete an excess that is smaller than the oldest
+                // segment.
                 Retention::Bytes(bytes) => bytes + SEGMENT_BYTES,
                 Retention::Time(_) => 0,
             };

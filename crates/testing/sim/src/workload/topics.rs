@@ -109,9 +109,9 @@ async fn try_create(client: &Client, new: &NewTopic) -> Result<Option<Uuid>, Los
     let Some(result) = answer.topics.first() else { return Err(Lost("an empty response".to_owned())) };
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(Some(result.topic_id)),
-        // An earlier attempt succeeded, but its response was lost.
+        // Look up the existing topic's id: an earlier CreateTopics request succeeded, but its response was lost.
         ErrorCode::TopicAlreadyExists => id_of(client, &new.name).await,
-        // The only broker is fenced while the node stops.
+        // Retry INVALID_REPLICATION_FACTOR, which occurs while the only broker is fenced during shutdown.
         ErrorCode::InvalidReplicationFactor => Ok(None),
         code if is_passing(code) => Ok(None),
         code => {
@@ -132,7 +132,7 @@ async fn id_of(client: &Client, name: &str) -> Result<Option<Uuid>, Lost> {
     };
     let answer: MetadataResponse = client.ask(12, &request).await?;
     let id = answer.topics.first().filter(|topic| topic.error_code == 0).map(|topic| topic.topic_id);
-    // A lagging broker may return the deleted topic of the same name.
+    // Ignore the id of a deleted topic with the same name, which a broker with stale metadata may return.
     Ok(id.filter(|id| client.history.borrow().topics.get(id).is_none_or(|topic| !topic.deleted)))
 }
 
@@ -165,9 +165,9 @@ async fn try_grow(client: &Client, topic: &Topic, count: i32) -> Result<bool, Lo
     let there = format!("Topic already has {count} partition(s).");
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(true),
-        // An earlier attempt succeeded, but its response was lost.
+        // Treat this error as success: an earlier CreatePartitions request succeeded, but its response was lost.
         ErrorCode::InvalidPartitions if result.error_message.as_ref() == Some(&there) => Ok(true),
-        // The only broker is fenced while the node stops.
+        // Retry INVALID_REPLICATION_FACTOR, which occurs while the only broker is fenced during shutdown.
         ErrorCode::InvalidReplicationFactor => Ok(false),
         code if is_passing(code) && code != ErrorCode::UnknownTopicOrPartition => Ok(false),
         code => {

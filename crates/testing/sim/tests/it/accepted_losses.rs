@@ -19,7 +19,7 @@ impl Observer for NoOutput {
     fn progress(&mut self, _: &str, _: u64, _: u64) {}
 }
 
-/// Accepts the topic's loss, which must have this many offsets.
+/// Accepts the loss of the topic's unreadable records, and asserts that `offsets` offsets were lost.
 fn accept(cluster: &Cluster, offsets: i64) {
     let runtime = cluster.three.clients.clone();
     cluster.administer(async move |admin| {
@@ -41,7 +41,7 @@ fn reassign(cluster: &Cluster, replicas: Vec<i32>) {
 
 #[test]
 fn only_the_records_that_all_replicas_lack_are_given_up() {
-    // Pairs of a node and the index of a further segment that it loses, among those that are left.
+    // Each case lists additional segments to delete, as pairs of a node and an index among its remaining segments.
     let cases: [&[(i32, usize)]; 4] = [&[], &[(3, 0)], &[(3, 1)], &[(2, 0), (1, 1)]];
     for further in cases {
         let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);

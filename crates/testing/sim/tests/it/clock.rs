@@ -18,7 +18,7 @@ const HOUR_MS: i64 = 3_600_000;
 
 /// Appends one record and returns its log append time.
 async fn append(bench: &SingleNode, topic: &Topic) -> i64 {
-    // Large, so that index entries are made.
+    // Use a large value, so that the appends create index entries.
     let draft = UnsentRecord {
         key: None,
         value: Some(vec![7; 3_000]),
@@ -68,7 +68,7 @@ fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
         assert!(times.windows(2).any(|pair| pair[1] < pair[0]), "the clock went back: {times:?}");
         for incarnation in 0..3 {
             for around in times.clone().into_iter().flat_map(|time| [time - 1, time, time + 1]) {
-                // The result that a full scan of the log would give.
+                // Compute the expected offset by a linear search of all record timestamps.
                 let expected = times.iter().position(|time| *time >= around);
                 let expected = expected.map_or((-1, -1), |at| (at as i64, times[at]));
                 assert_eq!(

@@ -13,7 +13,7 @@ use crate::planted_replication::finds_in;
 
 /// The invariants that fail when a leader lacks committed or acknowledged records.
 const LOST: &[&str] = &["leader_has_committed", "leader_has_acknowledged", "in_sync_have_committed"];
-/// Replicas have different records below their high watermarks.
+/// The invariants that fail when replicas have different records below their high watermarks.
 const DIVERGED: &[&str] = &["committed_stays", "in_sync_serve_same"];
 
 /// Three brokers with a dedicated controller, and these faults repeated in rounds.
@@ -47,7 +47,8 @@ fn full_disks(plan: &mut Plan) {
     rounds(&[Fault::FullDisk, Fault::Resets], plan);
 }
 
-/// A leader is isolated with unreplicated records. Its successor compacts, and a copy of that log leads with a stale high watermark.
+/// Sets up this fault sequence: a leader is isolated with unreplicated records, its successor compacts, and a replica copied from that
+/// log becomes leader with a stale high watermark.
 fn compacted_copy_leads(plan: &mut Plan) {
     rounds(&[Fault::Isolation, Fault::LostDisk, Fault::LostDisk, Fault::LostDisk, Fault::KillAll], plan);
     eligible_leader_replicas(1, plan);
@@ -107,7 +108,8 @@ fn lost_segments(plan: &mut Plan) {
     rounds(&[Fault::FlippedIndexBit, Fault::LostSegment], plan);
 }
 
-/// With `min.insync.replicas=1`, only the broker that stopped last can be elected.
+/// Stops all brokers, then restores one log directory from an old copy. With `min.insync.replicas=1`, only the broker that stopped last
+/// can be elected.
 fn all_stopped_and_one_rolled_back(plan: &mut Plan) {
     rounds(&[Fault::StopAll, Fault::RolledBackDirectory], plan);
     eligible_leader_replicas(1, plan);

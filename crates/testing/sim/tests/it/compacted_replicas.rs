@@ -121,8 +121,8 @@ fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
     holds(first, UNCOMMITTED)
 }
 
-/// With one uncommitted record, the follower's log ends inside the leader's compaction gap. With many, the follower is truncated to the
-/// end of that gap.
+/// A follower must remove uncommitted records at offsets that the leader has compacted away. With one such record, the follower's log
+/// ends inside the leader's offset gap; with many, it is first truncated to the end of that gap.
 #[test]
 fn uncommitted_records_are_truncated_although_the_leader_has_no_high_watermark() {
     for count in [1, 40] {

@@ -90,7 +90,7 @@ fn a_damaged_log_is_replaced_in_its_own_log_directory() {
     three.until(|it| it.acknowledged().iter().all(|count| *count >= 10));
     let node = &three.nodes[2];
     node.kill();
-    // Damage two partitions that would swap log directories if they were placed like new replicas.
+    // Damage two partitions, chosen so that placing their replacement logs like new replicas would swap their log directories.
     for partition in 0..2 {
         let path = format!("{TOPIC}-{partition}/{SEGMENT}");
         let file = node.disks().iter().find_map(|disk| disk.open(&path, OpenMode::Existing).ok()).unwrap();

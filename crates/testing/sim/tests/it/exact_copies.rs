@@ -1,4 +1,5 @@
-//! An exact copy is filled while its replicas crash, and loses power right after its promotion.
+//! Tests offset-preserving topic copies: replicas crash while records are copied, and power fails right after the copy is promoted to a
+//! normal topic.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -19,14 +20,15 @@ use headwater_testkit::{Random, seeds};
 use crate::three::{TOPIC, ThreeNodes, start};
 
 const ORIGIN: Uuid = Uuid(77);
-/// More offsets than a segment can have.
+/// An offset gap that is larger than the offset range of one log segment.
 const WIDE_GAP: i64 = 5_000_000_000;
 
 fn partition() -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
 }
 
-/// Copies a record with its offset as the value to each of `offsets`, and promotes the copy at `end`.
+/// Fills an exact topic copy with a record at each of `offsets`, whose value is its offset, and promotes it to a normal topic that ends
+/// at `end`.
 async fn fill(runtime: Runtime, client: Properties, topic_id: Uuid, offsets: Vec<i64>, end: i64) {
     let admin = Admin::from_properties(&runtime, &client).unwrap();
     let log = PartitionLog { runtime: &runtime, admin: &admin, name: &partition(), topic_id };

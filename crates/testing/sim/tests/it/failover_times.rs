@@ -24,7 +24,8 @@ fn at_most(bound_ms: u64, what: &str, time_ms: impl Fn(u64) -> u64) {
     assert!(worst_ms <= bound_ms, "{what}: {worst_ms} ms with seed {seed}");
 }
 
-/// Checks the bound for both a standby controller's node and the active controller's node.
+/// Asserts that the failover time is within `bound_ms`, both when a standby controller's node fails and when the active controller's node
+/// does.
 fn of_any_node(bound_ms: u64, what: &str, time_ms: impl Fn(&ThreeNodes, &Server) -> u64) {
     for (is_active, who) in [(false, "standby"), (true, "active controller")] {
         at_most(bound_ms, &format!("{what}, {who}"), |seed| {
@@ -128,7 +129,7 @@ fn a_node_that_is_cut_off_just_after_it_was_unfenced_starts_later() {
     let is_unfenced = |it: &ThreeNodes| it.image().is_some_and(|image| image.cluster.is_active(node.id()));
     node.kill();
     three.until(|it| !is_unfenced(it));
-    // The controller's response arrives before the node's own metadata shows it as unfenced.
+    // Slow down the node's disk, so that the controller's response arrives before the node's own metadata shows it as unfenced.
     three.sim.set_disk_delay(node.node(), Duration::from_millis(200));
     start(node);
     three.until(is_unfenced);
@@ -153,7 +154,7 @@ fn a_reelected_controller_receives_requests_again() {
         let (asker, answered, clients) = (broker.broker().unwrap(), answered.clone(), three.clients.clone());
         three.sim.run_until(async move {
             clients.spawn_detached("asker", async move {
-                // Any response will do.
+                // Send an empty AlterPartition request; the test checks only that the controller responds.
                 asker.quorum.ask(AlterPartitionRequest::default()).await.unwrap();
                 answered.set(answered.get() + 1);
             });
@@ -232,7 +233,7 @@ fn after_a_stop_of_all_two_nodes_lead_without_the_last() {
         node.stop();
         assert!(three.until(|_| node.phase() == Phase::Stopped) < 5_000, "also without a majority");
     }
-    // The second node left ISRs of size two, and can prove that it shut down cleanly.
+    // The second node to stop must be electable without the third: it left ISRs of size two, and shut down cleanly.
     three.nodes[..2].iter().for_each(start);
     three.until(|it| it.all_partitions(|partition| partition.leader == three.nodes[1].id()));
     assert!(three.all_partitions(|it| it.leader_recovery_state == LeaderRecoveryState::Recovered));

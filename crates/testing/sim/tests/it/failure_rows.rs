@@ -1,4 +1,4 @@
-//! Rows of `docs/development/failures.md` that need a whole node, and neither a seed's workload nor a real process.
+//! Tests of the failure cases in `docs/development/failures.md` that need a whole simulated node, but no random workload or real process.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -103,7 +103,7 @@ fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
             ("day", vec![("retention.ms", day.as_str())], &[]),
             ("week", vec![("retention.ms", week.as_str())], &[0, 1, 2]),
             ("unlimited", vec![("retention.ms", "-1")], &[0, 1, 2]),
-            // The active segment is not compacted.
+            // Offset 1 survives compaction, because the record that supersedes it is in the active segment, which is not compacted.
             ("compacted-after-a-day", compacted(day.as_str()), &[1, 2]),
             ("compacted-after-a-week", compacted(week.as_str()), &[0, 1, 2]),
         ];

@@ -46,7 +46,7 @@ fn d6_writes_go_on_without_the_full_node_and_it_returns_with_space() {
     let pause_ms = three.pause_ms();
     assert!(pause_ms < 2_000, "{pause_ms} ms");
 
-    // Space for a few records is not enough to rejoin the ISR.
+    // Free only enough space for a few records; the node must not rejoin the ISR.
     set_free(full, TOTAL / 20 + 500);
     let epochs = partition_epochs(&three);
     three.sim.run_for(Duration::from_secs(12));

@@ -6,7 +6,8 @@ use headwater_sim::server::Phase;
 
 use crate::support::SingleNode;
 
-/// The machine's boot id is recorded only when startup completes, so the start after an interrupted one does not find it.
+/// Recovery must leave no offset gap if a second power loss interrupts startup. The boot id is stored only when startup completes, so the
+/// next startup finds none.
 #[test]
 fn an_interrupted_start_leaves_no_records_after_lost_ones() {
     let mut lost = 0;

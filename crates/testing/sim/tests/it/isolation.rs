@@ -43,7 +43,7 @@ fn x3_a_controller_that_was_frozen_commits_nothing() {
     three.sim.run_for(20 * SECOND);
     assert!(others.iter().any(|other| is_active(other)));
 
-    // By the old controller's clock, the other brokers' sessions have expired.
+    // Resume the old controller. By its clock the other brokers' sessions have expired, but they must not be fenced.
     three.sim.set_frozen(old.node(), false);
     three.until(|_| !is_active(old));
     assert!(three.nodes.iter().all(knows_all_alive));
@@ -66,7 +66,8 @@ fn n3_a_leader_without_a_controller_acknowledges_only_with_its_whole_isr() {
     follower.kill();
     three.sim.run_for(10 * POLL_INTERVAL);
     let acknowledged = three.acknowledged();
-    // Longer than `replica.lag.time.max.ms` plus its check interval.
+    // No write may be acknowledged while the leader cannot reach the controller, even after `replica.lag.time.max.ms` plus its check
+    // interval.
     three.sim.run_for(50 * SECOND);
     assert_eq!(three.acknowledged(), acknowledged);
 
@@ -92,7 +93,8 @@ fn n4_a_flapping_link_causes_no_election() {
     }
 }
 
-/// The follower is killed, the leader accepts more records and loses power, and the follower restarts.
+/// Sets up an offline partition whose only live replica is out of sync: the follower is killed, the leader accepts more records and loses
+/// power, and the follower restarts.
 fn without_the_last_replica_in_sync(unclean_elections: bool) -> ThreeNodes {
     let three = leader_and_follower(unclean_elections);
     let [_, leader, follower] = &three.nodes[..] else { panic!("three nodes") };

@@ -13,7 +13,7 @@ fn b3_a_starting_broker_whose_registration_was_replaced_registers_again() {
     registers_again(|three, restarted| {
         let epoch = || three.image().unwrap().cluster.broker(restarted.id()).unwrap().epoch;
         let before = epoch();
-        // The first heartbeat takes long enough for the late request to come before it.
+        // Delay the restarted broker's link, so that the stale BrokerRegistration reaches the controller before its first heartbeat.
         three.sim.set_link_delay(three.nodes[0].node(), restarted.node(), Duration::from_millis(100));
         start(restarted);
         three.until(|_| epoch() > before);
@@ -28,7 +28,8 @@ fn b3_a_running_broker_whose_registration_was_replaced_registers_again() {
     });
 }
 
-/// `end_session` leaves the third node without a session, so that the controller accepts the late request.
+/// Tests that a broker registers again after a delayed BrokerRegistration request. `end_session` ends the broker's session first, so that
+/// the controller accepts the delayed request.
 fn registers_again(end_session: impl FnOnce(&ThreeNodes, &Server)) {
     let three = ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
     let [controller, _, restarted] = &three.nodes[..] else { panic!("three nodes") };

@@ -82,7 +82,7 @@ fn a_late_commit_does_not_end_the_next_transaction() {
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::ConcurrentTransactions);
         assert_eq!(end(&mut new, producer, false).await, ErrorCode::None);
 
-        // A client that really uses both connections succeeds on its retry.
+        // If a client really uses both connections, its EndTxn on the older one must succeed when it is retried.
         begin(client, &mut new, producer).await;
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::ConcurrentTransactions);
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::None);

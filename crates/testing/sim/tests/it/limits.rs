@@ -81,7 +81,7 @@ fn p8_unread_responses_apply_backpressure() {
         let runtime = bench.client.runtime.clone();
         let written = connection.write_while_it_goes(&frames, Duration::from_secs(2)).await;
         assert!(written < frames.len(), "the node read everything, and must hold all the answers");
-        // A healthy client is not affected.
+        // Check that another client is still served while this connection is under backpressure.
         let other: ApiVersionsResponse = bench.client.ask(4, &request).await.unwrap();
         assert_eq!(other.error_code, 0);
         runtime.sleep(Duration::from_secs(1)).await;

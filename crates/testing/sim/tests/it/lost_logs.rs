@@ -17,7 +17,7 @@ use crate::three::{TOPIC, ThreeNodes, start};
 
 pub const RECORDS: i64 = 20;
 const LEVELS: [i16; 2] = [0, 1];
-/// Longer than a session, and than the interval of the periodic elections.
+/// A wait that exceeds both the broker session timeout and the interval of periodic leader elections.
 const LONG: Duration = Duration::from_secs(12);
 const MODE: &str = "headwater.acks.all";
 
@@ -232,16 +232,16 @@ enum Loss {
     Disk,
     /// The new disk is formatted with the directory id of the old one.
     DiskWithSameId,
-    /// The partition's directory.
+    /// The node loses the partition's directory.
     Folder,
-    /// The records in the partition's segment.
+    /// The node loses the records in the partition's segment.
     Segment,
 }
 
 /// Fails the log directory of a follower. Returns whether it is in the ISR again afterwards, and how long writes take.
 fn after_a_follower_fails(planted: PlantedBug) -> (bool, Duration) {
     let cluster = Cluster::new(Setup { directories: 2, planted, ..USUAL });
-    // The second partition of a node is not in the directory of its metadata log.
+    // Create a second partition, because it is placed in the log directory that does not hold the metadata log.
     cluster.create("second", &[3, 2, 1], &[]);
     cluster.node(1).broker().unwrap().data.all().nth(1).unwrap().fail("the test says so");
     let is_in_sync = || cluster.partition("second").unwrap().isr.contains(&NodeId(1));
@@ -257,7 +257,8 @@ fn b5_a_replica_in_a_failed_directory_stays_out_of_the_isr() {
     assert!(after_a_follower_fails(PlantedBug::RejoinsWithoutFetch).0);
 }
 
-/// All nodes lose power, and node 3 returns late with a loss. Returns the number of records that are left.
+/// Cuts the power of all nodes, applies the data loss `loss` to node 3, and restarts that node long after the others. Returns the number
+/// of surviving records.
 fn after_a_blackout_with(loss: Loss, setup: Setup) -> i64 {
     let cluster = Cluster::new(setup);
     cluster.blackout();
@@ -303,7 +304,7 @@ fn d14_a_partition_waits_when_its_last_electable_replica_has_lost_its_log() {
     for (level, loss) in [(0, Loss::Disk), (0, Loss::Folder), (0, Loss::Segment), (1, Loss::Disk)] {
         let cluster = after_a_planned_stop_with(loss, Setup { level, min_isr: 1, ..USUAL });
         cluster.assert_stays_leaderless(TOPIC);
-        // A restart does not make the empty replica look complete.
+        // The partition must stay leaderless after another restart of the replica that lost its log.
         cluster.node(3).power_loss();
         cluster.start(&[3]);
         cluster.assert_stays_leaderless(TOPIC);
@@ -315,7 +316,7 @@ fn d14_a_partition_waits_when_its_last_electable_replica_has_lost_its_log() {
     assert_eq!(after_a_planned_stop_with(Loss::Disk, planted).records_with(TOPIC, &[1, 2, 3]), 0);
 }
 
-/// Node 1 is the controller, and node 3 the only electable replica of a topic on 3 and 2. Both are killed.
+/// Creates a topic on nodes 3 and 2, then kills node 2 and later node 3, which is the only electable replica. Node 1 is the controller.
 fn with_last_replica_killed(level: i16, configs: &[(&str, &str)]) -> Cluster {
     let cluster = Cluster::new(Setup { level, min_isr: 1, voters: &[1], ..USUAL });
     cluster.create("pair", &[3, 2], configs);
@@ -414,7 +415,7 @@ fn no_unclean_election_is_held_before_the_session_has_expired() {
     assert_eq!(cluster.records_with("pair", &[2]), RECORDS, "afterwards it is");
 }
 
-/// Node 3 stops last, and its directory is replaced with a copy from its previous run.
+/// Builds a cluster in which the leader, node 3, is the last replica to stop, and its log directory is then replaced with an older copy.
 fn with_rolled_back_leader(is_copy_clean: bool, has_run_number: bool, planted: PlantedBug) -> Cluster {
     let cluster = Cluster::new(Setup { min_isr: 1, voters: &[1], planted, ..USUAL });
     cluster.create("pair", &[3, 2], &[]);
@@ -460,7 +461,7 @@ pub fn with_segments(replicas: &[i32], planted: PlantedBug) -> Cluster {
 
 #[test]
 fn replicas_with_missing_segments_repair_each_other() {
-    // Pairs of a node and the index of the segment that it loses.
+    // Each test case lists the segments to delete, as pairs of node id and segment index.
     let cases: [&[(i32, usize)]; 3] = [&[(3, 0)], &[(3, 0), (2, 1), (1, 2)], &[(3, 1), (2, 1)]];
     for losses in cases {
         let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);

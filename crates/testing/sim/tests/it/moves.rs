@@ -1,4 +1,4 @@
-//! A compacted partition that was moved to another directory is as safe as before.
+//! Tests that a compacted partition keeps its durability guarantees after a move to another log directory.
 
 use std::time::Duration;
 
@@ -79,7 +79,7 @@ fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
         let sim = bench.sim.clone();
         moved += sim.run_until(async move {
             bench.start().await;
-            // Tiny indexes limit each segment to one batch, in the future replica too.
+            // Use tiny indexes to limit each segment to one batch, both in the current log and in its copy in the target log directory.
             let short = [("segment.index.bytes", "8"), ("index.interval.bytes", "1")];
             let topic = bench.topic_with("t", &short).await;
             for _ in 0..40 {
@@ -94,11 +94,11 @@ fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
             usize::from(to != from)
         });
     }
-    // If the power loss also removes the future replica's directory, no trace of the move remains.
+    // Expect only some moves to resume: a move is forgotten if the power loss also removes the future replica's directory.
     assert!(moved > 10, "{moved} moves went on");
 }
 
-/// Tools poll until a partition is in the target directory, and give up if no move to it is in progress either.
+/// DescribeLogDirs must always show a move as either running or complete, because tools that poll for its completion give up otherwise.
 #[test]
 fn a_move_is_always_reported_as_in_progress_or_done() {
     let bench = SingleNode::with_directories(6, 3, &[]);
@@ -129,7 +129,7 @@ fn a_move_is_always_reported_as_in_progress_or_done() {
     });
 }
 
-/// Followers use the start offsets of epochs to detect divergence.
+/// A move between log directories must preserve the start offsets of leader epochs, because followers use them to detect divergence.
 #[test]
 fn a_move_keeps_the_start_of_an_epoch_whose_first_records_are_compacted() {
     let bench = SingleNode::with_directories(7, 2, &[("log.cleaner.backoff.ms", "10")]);

@@ -1,4 +1,4 @@
-//! Cases of `docs/development/failures.md`, by their numbers.
+//! Simulation tests of the failure cases in `docs/development/failures.md`. Each test is named after its case number.
 
 use std::time::Duration;
 

@@ -30,7 +30,7 @@ fn at(index: i32) -> TopicPartition {
 /// The observed state of one partition.
 #[derive(Default)]
 struct ObservedPartition {
-    /// Number of a record by the offset that its acknowledgement names.
+    /// Maps each acknowledged offset to the number of the record that was produced there.
     acked: BTreeMap<i64, u64>,
     delivered: BTreeSet<i64>,
     committed: i64,
@@ -127,7 +127,7 @@ async fn produce(runtime: Runtime, producer: Producer, mut random: Random, story
     producer.flush().await;
 }
 
-/// Where a member begins, by partition: what had been committed when it got the partition.
+/// For each partition, the offset that had been committed when it was assigned to this member.
 #[derive(Clone, Default)]
 struct Spans(Rc<RefCell<BTreeMap<i32, Span>>>, Shared);
 
@@ -205,7 +205,7 @@ async fn read(runtime: Runtime, config: Properties, mut random: Random, story: S
             }
         }
         if random.chance(2) {
-            // A commit may fail while the node is down; other members then reread the records.
+            // Ignore errors on close: the final offset commit may fail while the node is down, and other members then reread the records.
             let _ = runtime.timeout(Duration::from_secs(2), consumer.close()).await;
         }
     }

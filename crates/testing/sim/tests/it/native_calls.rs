@@ -140,7 +140,7 @@ const CALLS: &[Call] = calls! {
     alter_group_offsets: |it| all(it.admin.alter_group_offsets("h", vec![(at(0), 1.into())]).await?);
     delete_group_offsets: |it| {
         all(it.admin.alter_group_offsets("h", vec![(at(0), 1.into())]).await?)?;
-        // A group without offsets is soon deleted.
+        // Accept GROUP_ID_NOT_FOUND on a retry, because the coordinator soon deletes a group without offsets.
         let deleted = it.admin.delete_group_offsets("h", &[at(0)]).await.and_then(all);
         done_before(deleted, ErrorCode::GroupIdNotFound)
     };
@@ -264,7 +264,7 @@ fn a_call_may_be_dropped_at_each_of_its_waits() {
     play(1, async |world| {
         for call in CALLS {
             let mut waits = 0;
-            // A new client has the most await points, and one that has made the call before has the fewest.
+            // Test both a new client, whose call has the most await points, and a reused one, whose call has the fewest.
             for anew in [true, false] {
                 let mut clients = world.clients();
                 for polls in 1.. {
@@ -378,7 +378,7 @@ fn an_idle_partition_holds_up_no_other() {
             ("max.poll.records", "10"),
         ];
         let consumer = Consumer::from_properties(&clients.runtime, &clients.with(&pairs)).unwrap();
-        // At the end of the second partition, each fetch waits for half a second.
+        // Also assign the second partition, where each fetch waits for half a second once it has reached the log end.
         consumer.assign(vec![at(0), at(1)]);
         let (begun, mut read) = (clients.runtime.now(), 0);
         while read < 402 {
@@ -415,7 +415,8 @@ fn a_consumer_overtaken_by_retention_does_not_busy_loop() {
             let before = world.sim.trace_events();
             clients.runtime.sleep(Duration::from_secs(1)).await;
             let events = world.sim.trace_events() - before;
-            // An idle node and consumer cause about 1,200 events; a busy loop of requests caused ten times as many.
+            // Detect a busy loop from the number of simulation events per second: an idle node and consumer cause about 1,200, and a
+            // request loop ten times as many.
             assert!(events < 3_000, "{events} events in a second");
             let batch = consumer.poll(Duration::from_secs(5)).await.unwrap();
             if batch.records().any(|record| record.offset() >= 300) {

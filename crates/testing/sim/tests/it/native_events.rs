@@ -21,7 +21,7 @@ const NODE: &[(&str, &str)] = &[
     ("group.consumer.min.session.timeout.ms", "2000"),
     ("group.consumer.session.timeout.ms", "2000"),
 ];
-/// Eager, cooperative, and KIP-848.
+/// The rebalance protocols under test: eager, cooperative and KIP-848.
 const PROTOCOLS: [&str; 3] = ["range", "cooperative-sticky", "consumer"];
 const PARTITIONS: i32 = 4;
 
@@ -52,7 +52,7 @@ async fn fill(base: &BaseConfig, records_per_partition: i32) {
     producer.close().await.unwrap();
 }
 
-/// Skips rebalances that add nothing.
+/// Returns the consumer's next event, skipping assignments that add no partitions.
 async fn next(consumer: &mut SharedConsumer) -> ConsumerEvent {
     fn may_move<F: Future + Send>(future: F) -> F {
         future
@@ -77,7 +77,7 @@ fn nothing_is_fetched_for_new_partitions_before_the_next_call() {
     for protocol in PROTOCOLS {
         play(1, NODE, async move |ClientFixture { base, runtime, .. }| {
             fill(&base, 10).await;
-            // Without a reset policy, looking for a position before the seek would be an error.
+            // Use no offset reset policy, so that the consumer fails if it looks up a position before the seek.
             let mut consumer = subscribed(builder(&base, protocol).start_at(ResetPolicy::None)).await;
             let added = assigned(&mut consumer).await;
             runtime.sleep(Duration::from_secs(5)).await;
@@ -112,7 +112,7 @@ fn a_partition_is_given_up_only_after_the_program_has_committed() {
 
             let ConsumerEvent::Revoking(revoked) = next(&mut old).await else { panic!("{protocol}") };
             assert_eq!(revoked.len(), if protocol == "range" { 4 } else { 2 });
-            // A flush that takes longer than the session timeout.
+            // Simulate an application that takes longer than the session timeout to flush during partition revocation.
             runtime.sleep(Duration::from_secs(6)).await;
             assert_eq!(old.assignment().await.unwrap().len(), 4);
             old.commit().await.unwrap();

@@ -117,7 +117,7 @@ fn a_slow_leader_stays_a_member_and_a_stale_assignment_is_ignored() {
         let GroupEvent::Elected { generation: second, .. } = a.next().await.unwrap() else { panic!() };
         a.assign(&first, [(first.member_id.clone(), b"stale".to_vec())]);
         a.assign(&second, [(second.member_id.clone(), b"current".to_vec())]);
-        // Cancelled waits lose no event.
+        // Repeatedly cancel the wait with a short timeout; no group event may be lost.
         let event = loop {
             if let Ok(event) = runtime.timeout(Duration::from_micros(50), step(&mut a)).await {
                 break event;

@@ -120,7 +120,7 @@ fn a_producer_counts_records_retries_and_failures() {
     );
 }
 
-/// Puts the number of a value's schema into a header, after a lookup that may fail.
+/// A test serializer that simulates a schema lookup, which may fail, and writes the schema's number into a record header.
 struct Versioned<'a>(&'a AtomicBool);
 
 impl Versioned<'_> {

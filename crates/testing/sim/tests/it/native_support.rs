@@ -44,7 +44,7 @@ pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(Client
             done.send(()).unwrap();
         });
         let outcome = bench.sim.driver().timeout(TIME_LIMIT, is_done).await;
-        // A consumer starts a task when it is dropped, so it must not outlive the simulation.
+        // Kill the client machine while the simulation still runs, because dropping a consumer spawns a task.
         bench.sim.kill(machine);
         assert!(matches!(outcome, Ok(Ok(()))), "seed {seed}: the test did not finish");
     });
@@ -60,7 +60,7 @@ pub fn add_machine(bench: &SingleNode, name: &str) -> (Node, Runtime, BaseConfig
     (machine, runtime, base)
 }
 
-/// A series of crashes.
+/// A handle to the task that crashes the node repeatedly. Its flag is true while the task runs.
 pub struct Crashes(Rc<Cell<bool>>);
 
 impl Crashes {

@@ -193,7 +193,8 @@ fn batches_are_applied_whole_and_once_while_the_node_is_killed() {
                 if writer.write_all(batch).await.is_err() {
                     writer = log.transactional_writer("leader").await.unwrap();
                 }
-                // Whether a failed batch was committed is known once the new writer exists.
+                // The batch must be fully visible or not at all. After a failed write, creating the new writer has resolved the open
+                // transaction.
                 assert!([rounds * 4, rounds * 4 + 4].contains(&seen.entries().len()), "seed {seed}");
                 rounds = seen.entries().len() / 4;
                 scene.runtime.sleep(Duration::from_millis(30)).await;

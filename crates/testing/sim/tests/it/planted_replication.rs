@@ -15,7 +15,7 @@ const REPLICAS: &[&str] =
 /// The invariants that fail when replicas agree with each other but contradict an acknowledgement.
 const TOLD: &[&str] = &["leader_has_acknowledged", "no_acknowledged_record_lost", "acknowledged_where_told"];
 
-/// As [`finds_in`], with one kind of fault.
+/// Runs seeds with one kind of fault until one of `invariants` detects the injected bug; see [`finds_in`].
 fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Plan)) {
     finds_in(invariants, bug, |plan| {
         only(fault, plan);
@@ -23,7 +23,8 @@ fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Pla
     });
 }
 
-/// Runs seeds until one of the invariants fails with the bug, and none without it.
+/// Checks that one of `invariants` detects the injected `bug`: searches for a seed that violates it with the bug, and violates no
+/// invariant without the bug.
 pub fn finds_in(invariants: &[&str], bug: PlantedBug, change: impl Fn(&mut Plan)) {
     finds_with(invariants, bug, |seed, planted| {
         cluster::run_with(seed, |plan| {

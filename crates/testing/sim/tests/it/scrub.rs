@@ -60,7 +60,7 @@ fn add_third_replica(three: &ThreeNodes) {
 
 #[test]
 fn d7_a_damaged_leader_hands_over_and_does_not_block_a_new_replica() {
-    // The last case is in the active segment, which the leader verifies only when the follower makes no progress.
+    // The last case corrupts the active segment, which the leader verifies only when a follower makes no progress.
     for (count, byte) in FIELDS.map(|byte| (30, byte)).into_iter().chain([(8, 70)]) {
         let three = two_replicas(count);
         let whole = flip(&three.nodes[0], 1, byte);

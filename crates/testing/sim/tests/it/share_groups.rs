@@ -35,7 +35,8 @@ fn a_group_that_starts_at_the_end_gets_all_records_of_added_partitions() {
     }
 }
 
-/// Runs seeds in which brokers are killed, until the invariant fails with the bug and none fails without it.
+/// Checks that `invariant` detects the injected `bug`: searches for a seed, with broker kills, that violates it with the bug and violates
+/// no invariant without the bug.
 fn finds(invariant: &str, bug: PlantedBug, change: fn(&mut SharePlan)) {
     let play = |seed, planted| {
         let run = |seed| {

@@ -125,7 +125,7 @@ fn ten_minutes_of_slow_disks_and_short_stalls_cause_no_failover() {
         let stalled = three.nodes[round / 3 % 3].node();
         assert_no_failover(&three, || {
             three.sim.set_disk_delay(slow, Duration::from_secs(3));
-            // Heartbeat responses wait for the metadata log only while it has new records.
+            // Create a topic, because heartbeat responses wait for the metadata log only while it has new records.
             three.create(headwater_client::admin::NewTopic::new(&format!("round{round}")));
             for is_frozen in [true, false].repeat(8) {
                 three.sim.set_frozen(stalled, is_frozen);

@@ -37,7 +37,7 @@ pub struct ThreeNodes {
 }
 
 pub fn start(node: &Server) {
-    // Clean up the previous process first.
+    // Kill the node's previous process, if any, before starting a new one.
     node.kill();
     node.start(|_, _| async {});
 }
@@ -159,7 +159,7 @@ impl ThreeNodes {
         self.nodes.iter().all(|node| node.phase() == Phase::Serving)
     }
 
-    /// The node of the active controller, or one of a standby.
+    /// Finds a serving node that is the active controller if `is_active`, or a standby otherwise.
     pub fn find(&self, is_active: bool) -> Option<&Server> {
         let mut serving = self.nodes.iter().filter(|node| node.phase() == Phase::Serving);
         serving.find(|node| node.broker().is_some_and(|it| it.quorum.status().is_active == is_active))

@@ -65,7 +65,7 @@ pub fn validate_all(subscription: &str, configs: &BTreeMap<String, String>) -> R
 }
 
 fn matching(pattern: &str) -> Result<(), Refusal> {
-    // Java's split drops empty texts at the end.
+    // Ignore trailing `=` characters, because Java's `String.split` drops trailing empty strings.
     let valid = match pattern.trim_end_matches('=').split('=').collect::<Vec<_>>()[..] {
         [attribute, expression] => ATTRIBUTES.contains(&attribute.trim()) && is_expression(expression.trim()),
         _ => false,

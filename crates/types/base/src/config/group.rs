@@ -124,7 +124,8 @@ fn check_bounds(name: &str, value: i64, min: &Value, max: &Value) -> Result<(), 
     }
 }
 
-/// The broker writes dead letters with its own rights, so a group must not name an arbitrary topic.
+/// Rejects a dead-letter topic name that is internal or lacks the configured prefix. The broker writes to it with its own permissions, so
+/// a group must not choose an arbitrary topic.
 fn check_dead_letter_topic(topic: &str, node: &dyn Fn(&str) -> Value) -> Result<(), String> {
     const PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
     let prefix = node(PREFIX).to_string();

@@ -4,7 +4,7 @@
 //! org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="alice-secret";
 //! ```
 //!
-//! Words, quoted texts and comments are those of Java's `StreamTokenizer`.
+//! Words, quoted strings and comments are tokenized as by Java's `StreamTokenizer`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -84,7 +84,7 @@ fn shown(key: &str) -> &str {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Token {
     Text(String),
-    /// A number, which is not a text: it has to be quoted.
+    /// An unquoted number. It is not a valid option value; numbers must be quoted.
     Number,
     Letter(char),
 }
@@ -132,7 +132,7 @@ impl Iterator for Tokens<'_> {
 }
 
 impl Tokens<'_> {
-    /// Passes over a comment whose first slash was read.
+    /// Skips a comment whose first slash was already consumed.
     fn comment(&mut self) {
         if self.0.next_if_eq(&'*').is_some() {
             let mut last = ' ';
@@ -147,7 +147,7 @@ impl Tokens<'_> {
         while self.0.next_if(|letter| !matches!(letter, '\n' | '\r')).is_some() {}
     }
 
-    /// Reads a text up to its quote or the end of the line.
+    /// Reads a quoted string up to its closing quote or the end of the line.
     fn quoted(&mut self, quote: char) -> String {
         let mut text = String::new();
         while let Some(letter) = self.0.next_if(|letter| !matches!(letter, '\n' | '\r')) {

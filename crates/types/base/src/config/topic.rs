@@ -145,7 +145,7 @@ pub fn default(name: &str, node: &dyn Fn(&str) -> Value) -> Value {
             Value::Null => {}
             Value::Integer(value) => {
                 let scaled = value.saturating_mul(synonym.factor);
-                // Any negative retention means "for ever", whatever its unit was.
+                // Normalize any negative retention time to −1 (unlimited), whichever unit it was given in.
                 return Value::Integer(if name == "retention.ms" { scaled.max(-1) } else { scaled });
             }
             value => return value,

@@ -40,7 +40,7 @@ pub enum SubjectNameStrategy {
     Topic,
     /// The full name of the record's type.
     Record,
-    /// `TOPIC-` and the full name of the record's type.
+    /// The subject is `<topic>-<full record type name>` (`TopicRecordNameStrategy`).
     TopicRecord,
 }
 
@@ -235,7 +235,7 @@ impl Effective<'_> {
         ThrottledReplicas::of(&self.list(name))
     }
 
-    /// `internal.segment.bytes` lets tests go below the least size that `segment.bytes` allows.
+    /// The segment size: `internal.segment.bytes` if it is set, which lets tests go below the usual minimum, otherwise `segment.bytes`.
     fn segment_bytes(&self) -> i32 {
         match self.value("internal.segment.bytes") {
             Value::Integer(_) => self.int("internal.segment.bytes"),

@@ -43,7 +43,7 @@ impl Definition {
     pub fn parse(&self, text: &str) -> Result<Value, ConfigError> {
         let mut value = parse_kind(self.name, text, self.kind)?;
         if let (Check::ListOf { .. }, Value::List(entries)) = (self.check, &mut value) {
-            // Kafka drops duplicates, with a warning, before it validates a list.
+            // Remove duplicate list entries before validation, as Kafka does (with a warning).
             let mut seen = BTreeSet::new();
             entries.retain(|entry| seen.insert(entry.clone()));
         }
@@ -56,7 +56,7 @@ impl Definition {
     pub fn default_value(&self) -> Value {
         match self.default {
             Fallback::Required | Fallback::Null => Value::Null,
-            // A test checks that every setting's default can be parsed.
+            // The fallback to `Null` is never used, because a test checks that every setting's default can be parsed.
             Fallback::Text(text) => parse_kind(self.name, text, self.kind).unwrap_or(Value::Null),
         }
     }
@@ -93,7 +93,7 @@ fn split_list(trimmed: &str) -> Vec<String> {
         .collect()
 }
 
-/// `Double.parseDouble` for decimal notation: a trailing type letter is allowed, other names of infinity are not.
+/// Parses a decimal number like Java's `Double.parseDouble`: a `d` or `f` suffix is allowed, and infinity must be spelled `Infinity`.
 fn parse_double(text: &str) -> Option<f64> {
     let unsigned = text.trim_start_matches(['+', '-']);
     match unsigned {
@@ -110,7 +110,7 @@ pub(super) fn double_text(value: f64) -> String {
     headwater_java::FloatText(value).to_string()
 }
 
-/// The text that would be parsed into the value (`ConfigDef.convertToString`); nothing for `Null`.
+/// Formats the value as text that parses back to it (`ConfigDef.convertToString`). `Null` gives an empty string.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

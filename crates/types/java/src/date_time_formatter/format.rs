@@ -1,4 +1,4 @@
-//! From dates and times to text.
+//! Formats dates and times with a `DateTimeFormatter` pattern.
 
 use super::zone::ABBREVIATIONS;
 use super::{DateTimeFormatter, Item, Result, Zone, ZoneRules, in_range, styled};

@@ -14,7 +14,7 @@ const MAX_DEPTH: usize = 16;
 /// The supported timestamps: those whose local time is within the years -9999 to 9999 at every UTC offset.
 const RANGE_MS: RangeInclusive<i64> = -377_705_023_201_000..=253_402_207_200_999;
 
-/// An error is a message for the user.
+/// The result of a date pattern operation, whose error is a message for the user.
 type Result<T> = std::result::Result<T, String>;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

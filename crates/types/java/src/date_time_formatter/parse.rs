@@ -17,7 +17,7 @@ struct Fields {
     hour: Option<i64>,
     hour_of_half_day: Option<i64>,
     half_day: Option<i64>,
-    /// The sum of minutes, seconds and fractions, or a whole time of day.
+    /// The parsed minutes, seconds and fraction of a second, or a complete time of day, summed in milliseconds.
     ms: i64,
 }
 
@@ -26,11 +26,11 @@ struct Reader<'a, R> {
     rest: &'a str,
     fields: Fields,
     zone: Option<R>,
-    /// As Java's `SimpleDateFormat`: numbers have any width and overflow into the next larger field.
+    /// Whether to parse leniently, like Java's `SimpleDateFormat`: numbers may have any width, and overflow into the next larger field.
     is_lenient: bool,
 }
 
-/// The least and the most digits of a numeric field.
+/// The minimum and maximum number of digits of a numeric pattern field.
 fn widths(item: &Item) -> Option<(usize, usize)> {
     let Item::Field(letter, count) = *item else { return None };
     match (letter, count) {
@@ -71,7 +71,8 @@ impl<R: ZoneRules> Reader<'_, R> {
                     }
                 }
                 (&Item::Field(letter, count), Some((least, most))) => {
-                    // A field of variable width leaves digits for the fields that follow it directly.
+                    // Reserve the minimum digits of directly following numeric fields, so that a variable-width field does not consume
+                    // them.
                     let reserved: usize =
                         items[index + 1..].iter().map_while(widths).map(|(least, _)| least).sum();
                     let available = self.rest.bytes().take_while(u8::is_ascii_digit).count();
@@ -111,7 +112,7 @@ impl<R: ZoneRules> Reader<'_, R> {
             'n' => fields.ms += within(0, 999_999_999)? / 1_000_000,
             'A' => (fields.hour, fields.ms) = (Some(0), within(0, DAY_MS - 1)?),
             'N' => (fields.hour, fields.ms) = (Some(0), within(0, DAY_MS * 1_000_000 - 1)? / 1_000_000),
-            // Quarters and weeks do not select a date.
+            // Fail on quarter and week fields, which do not determine a date.
             _ => return None,
         }
         Some(())

@@ -1,4 +1,4 @@
-//! Frames around records, headers, and responses with bytes left out.
+//! Tests of record framing, request and response headers, and responses whose record batches are sent separately.
 
 use crate::allocations::peak_of;
 use headwater_protocol::data::request_header::RequestHeader;
@@ -15,7 +15,7 @@ fn topic() -> MetadataRecord {
 #[test]
 fn metadata_records_have_a_frame() {
     let value = topic().to_value().expect("a topic can be written");
-    // Frame version 1, key 2, version 0, compact "t".
+    // The encoding starts with frame version 1, record type 2, record version 0 and the compact string "t".
     assert_eq!(value[..5], [1, 2, 0, 2, b't']);
     assert_eq!(MetadataRecord::decode_value(&value), Ok(topic()));
 }
@@ -121,7 +121,7 @@ fn what_a_version_cannot_carry_is_refused() {
     response.session_id = 5;
     assert_eq!(response.encode(&mut Writer::new(), 6), Err(EncodeError::NotInVersion("SessionId")));
     assert_eq!(response.encode(&mut Writer::new(), 7), Ok(()));
-    // An ignorable field is silently omitted.
+    // `error_code` is ignorable, so a version that lacks the field omits it without an error.
     response.session_id = 0;
     response.error_code = 3;
     assert_eq!(response.encode(&mut Writer::new(), 6), Ok(()));

@@ -1,6 +1,7 @@
-//! Random values of a message, straight from the specification: as bytes and as the JSON of the reference's converters.
+//! Generates random messages directly from the specification, as wire bytes and in the format of Apache Kafka's JSON converters.
 //!
-//! This knows the wire format on its own and shares nothing with the code generator but the notation.
+//! This test generator has its own implementation of the wire format. It shares only the specification's notation with the code
+//! generator.
 
 use std::fmt::Write as _;
 

@@ -63,7 +63,7 @@ fn hostile_bytes_cost_little() {
             total += 1;
         }
     });
-    // Mutations that the decoder never rejects would test nothing.
+    // Require that over a third of the mutated messages are rejected; otherwise the mutations would be too weak to test the decoder.
     assert!(refused > total / 3, "only {refused} of {total} were refused");
 }
 

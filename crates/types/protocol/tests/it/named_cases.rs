@@ -1,4 +1,4 @@
-//! Named cases of reliability: counts, nested arrays and tagged fields that would exhaust memory.
+//! Reliability tests for decoding: array counts, nested arrays and tagged fields that would exhaust memory.
 
 use std::time::Duration;
 
@@ -78,7 +78,7 @@ fn p4_the_budget_is_the_callers() {
 }
 
 fn tagged(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
-    // ApiVersions version 3: two compact strings, then tagged fields.
+    // Start an ApiVersions v3 request with two empty compact strings; `write` appends the tagged fields.
     let mut bytes = vec![1, 1];
     write(&mut bytes);
     bytes
@@ -139,7 +139,7 @@ fn p6_null_is_refused_where_it_is_not_allowed() {
     assert_eq!(MetadataRequest::decode(&mut Reader::new(&null), 0), Err(DecodeError::Null));
     let version_one = MetadataRequest::decode(&mut Reader::new(&null), 1).expect("null means all topics");
     assert_eq!(version_one.topics, None);
-    // The name of a topic: null only from version 10 on.
+    // A null topic name must be rejected in Metadata version 9, because it is allowed only from version 10.
     assert_eq!(MetadataRequest::decode(&mut Reader::new(&[2, 0, 0, 0, 0, 0, 0]), 9), Err(DecodeError::Null));
 }
 

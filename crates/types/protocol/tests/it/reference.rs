@@ -111,7 +111,7 @@ impl Oracle {
         assert_eq!(self.bytes(), ours, "{what}: read and written again");
         assert_eq!(self.bytes(), ours, "{what}: from {}", sample.json);
         let through_json = self.bytes();
-        // Kafka's JSON converter omits records, so they do not round-trip.
+        // Skip the JSON round trip for messages with a records field, which Kafka's JSON converter omits.
         if !has_records(&message.fields) {
             assert_eq!(through_json, ours, "{what}: through JSON");
         }
@@ -242,7 +242,7 @@ fn frames_of_metadata_records_are_the_references() {
     let Some(mut oracle) = Oracle::start() else { return };
     for_every_version(|entry, message, version| {
         let Some(key) = message.key.filter(|_| message.kind == "metadata") else { return };
-        // Tiered storage uses the same framing with its own record type ids.
+        // Skip the tiered storage records, which use the same framing but have their own record type ids.
         if entry.name.starts_with("Remote") {
             return;
         }

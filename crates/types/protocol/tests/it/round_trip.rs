@@ -26,7 +26,8 @@ fn defaults_are_encoded_in_every_version() {
             let recoded = (entry.recode)(&bytes, version);
             assert_eq!(recoded, Ok(Recoded { bytes, remaining: 0 }), "{} version {version}", entry.name);
         }
-        // The default is null but this version does not allow null. Apache Kafka rejects it too.
+        // Encoding the default message may fail only if a field defaults to null and this version does not allow null. Apache Kafka
+        // rejects that too.
         Err(error) => assert_eq!(error, EncodeError::Null, "{} version {version}", entry.name),
     });
 }

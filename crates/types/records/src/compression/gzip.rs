@@ -1,5 +1,5 @@
-//! gzip members (RFC 1952) around deflate, read as `java.util.zip.GZIPInputStream` does: several members follow one
-//! another, checksum and size of each are checked, and what follows the last and is no member is ignored.
+//! gzip compression (RFC 1952). Decompression follows `java.util.zip.GZIPInputStream`: it accepts concatenated members, verifies each
+//! one's checksum and size, and ignores trailing bytes that are not a member.
 
 use std::io::Write;
 

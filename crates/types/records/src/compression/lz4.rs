@@ -134,8 +134,8 @@ impl<'a> Stream<'a> {
         Ok(count)
     }
 
-    /// The next block's bytes and whether they are plain; `None` after the end mark. What follows the end mark is not
-    /// looked at (Kafka does not verify a content checksum either).
+    /// The next LZ4 block's bytes, and whether they are uncompressed; `None` after the frame's EndMark. Later bytes are ignored; Kafka
+    /// does not verify the content checksum either.
     fn next_block(&mut self) -> Result<Option<(&'a [u8], bool)>, &'static str> {
         const CUT: &str = "stream ended prematurely";
         if self.finished {

@@ -84,7 +84,7 @@ impl fmt::Debug for Scratch {
 /// The reusable state of each codec.
 #[derive(Default)]
 struct States {
-    /// One block of snappy or lz4 when the reader's space is smaller than it.
+    /// Holds a decompressed Snappy or LZ4 block that does not fit into the caller's output buffer.
     block: Vec<u8>,
     inflate: Option<flate2::Decompress>,
     zstd: Option<zstd::zstd_safe::DCtx<'static>>,
@@ -113,7 +113,8 @@ impl Scratch {
     }
 }
 
-// Only one decompression stream exists at a time, on the stack. Boxing would cost an allocation per batch.
+// The large enum variants are not boxed: only one decompression stream exists at a time, on the stack, and boxing would cost an
+// allocation per batch.
 #[allow(clippy::large_enum_variant)]
 enum Stream<'a> {
     Gzip(gzip::Stream<'a>),

@@ -23,7 +23,7 @@ pub(super) struct Stream<'a> {
     input: &'a [u8],
     framed: bool,
     block: &'a mut Vec<u8>,
-    /// The range of `block` that has not been returned yet.
+    /// `block[start..end]` holds the decompressed bytes that have not been read yet.
     start: usize,
     end: usize,
 }
@@ -75,7 +75,7 @@ impl<'a> Stream<'a> {
             let block = std::mem::take(&mut self.input);
             return Ok((!block.is_empty()).then_some(block));
         }
-        // Streams may follow one another, each with its header.
+        // Skip any Snappy stream header here, because several streams may be concatenated.
         while self.input.starts_with(&MAGIC[..4]) {
             self.skip_header()?;
         }

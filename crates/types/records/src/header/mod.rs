@@ -238,7 +238,7 @@ impl BatchHeader {
     /// Decodes the header at the start of `bytes`, which need not include the records, so that a file can be scanned header by header.
     /// Checks only the magic and the minimum length; a caller that needs magic 2 must check for it.
     pub fn parse(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
-        // The magic byte has the same position in all formats.
+        // Select the parser by the magic byte, which has the same position in all message formats.
         if let Some(&magic) = bytes.get(at::MAGIC)
             && magic != 2
         {

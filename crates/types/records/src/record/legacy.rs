@@ -58,7 +58,7 @@ pub(crate) fn malformed(index: i32, what: &'static str) -> RecordsError {
     RecordsError::Malformed { index, what }
 }
 
-/// The records of a message, as [`BatchView::records`].
+/// Iterates over the records of a message in format 0 or 1, decompressing it if necessary; see [`BatchView::records`].
 pub(crate) fn records<'a: 's, 's>(
     batch: &BatchView<'a>,
     scratch: &mut Scratch,
@@ -88,7 +88,7 @@ pub(crate) fn records<'a: 's, 's>(
         return Err(malformed(0, "a compressed message without messages"));
     }
     let base_offset = match (batch.magic, outer.offset) {
-        // Some clients left the wrapper message's offset at 0.
+        // Treat the inner offsets as absolute in format 0, and also if the wrapper message's offset is 0, as some clients left it.
         (0, _) | (_, 0) => Offset::ZERO,
         (_, outer) if outer < last => return Err(malformed(count - 1, "an offset behind the batch's")),
         (_, outer) => Offset(outer.wrapping_sub(last)),

@@ -221,13 +221,13 @@ pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<RecordSumm
     let (length, body) = short(bytes, start)?;
     // Compute the record's end from its length, not its fields, so that parsing the next record has no data dependency on them.
     let end = body + (length >> 1) as usize;
-    // The first byte of the body holds the attributes.
+    // Skip the record's attributes byte.
     let (timestamp, at) = short(bytes, body + 1)?;
     let (offset, at) = short(bytes, at)?;
     let (key, at) = short(bytes, at)?;
     let (value, at) = short(bytes, at + size_of(key))?;
     let at = at + size_of(value);
-    // Last comes the number of headers.
+    // The record must end with a header count of zero to qualify for the fast path.
     let ordinary = bytes.get(at) == Some(&0) && at + 1 == end && offset == 2 * index && length & 1 == 0;
     let timestamp_delta = i64::from((timestamp >> 1) as i32 ^ -((timestamp & 1) as i32));
     ordinary.then_some(RecordSummary { timestamp_delta, has_key: key & 1 == 0, end })
@@ -345,7 +345,8 @@ impl<'a> Iterator for Records<'a> {
     }
 
     fn size_hint(&self) -> (usize, Option<usize>) {
-        // A record takes seven bytes at least; the header's count is only a claim.
+        // Limit the size hint by the remaining bytes, because the header's record count is untrusted. A record takes at least seven
+        // bytes.
         let left = (self.header.record_count - self.index) as usize;
         (0, Some(left.min(self.bytes.len() / 7 + 1)))
     }

@@ -8,7 +8,8 @@ use super::{Refusal, Rules};
 use crate::copy::MAX_DECOMPRESSED_BYTES;
 use crate::{BatchError, BatchView, Codec, Scratch, TimestampType, patch};
 
-/// Recovery treats a base offset above `i64::MAX / 2` as corruption.
+/// The highest base offset allowed for a copied batch. It is well below `i64::MAX / 2`, above which log recovery treats a base offset as
+/// corruption.
 const MAX_BASE_OFFSET: i64 = i64::MAX / 4;
 
 /// Checks the checksums and the structure of copied batches, and corrects their max timestamps. The source has accepted them, so the
@@ -42,7 +43,7 @@ pub fn validate_copied(
     Ok(())
 }
 
-/// Returns the largest timestamp of the records.
+/// Validates one batch that is copied with its original offsets, and returns its largest record timestamp.
 fn check_batch(batch: &BatchView<'_>, rules: &Rules<'_>, scratch: &mut Scratch) -> Result<i64, Refusal> {
     let invalid = |cause: &str| {
         let message = format!("The copied batch at offset {} {cause}.", batch.base_offset);

@@ -50,7 +50,7 @@ pub(super) fn unknown_codec(attributes: Attributes) -> Refusal {
     Refusal::new(ErrorCode::UnsupportedCompressionType, message)
 }
 
-/// `ProduceRequest.validateRecords`: exactly one batch, of magic 2, of a codec that the version knows.
+/// Checks that there is exactly one batch, with magic 2 and a codec that the Produce version supports (`ProduceRequest.validateRecords`).
 fn check_request(bytes: &[u8], version: i16) -> Result<&[u8], Refusal> {
     let Some((size, magic)) = first_batch(bytes)? else {
         return Err(invalid(format!(
@@ -82,7 +82,7 @@ fn check_request(bytes: &[u8], version: i16) -> Result<&[u8], Refusal> {
     Ok(batch)
 }
 
-/// `UnifiedLog.analyzeAndValidateRecords`: base offset, size, checksum.
+/// Checks a produced batch's base offset, size and checksum (`UnifiedLog.analyzeAndValidateRecords`).
 fn check_append<'a>(bytes: &'a [u8], rules: &Rules<'_>) -> Result<BatchView<'a>, Refusal> {
     let partition = rules.topic_partition;
     let base_offset = i64::from_be_bytes(*bytes.first_chunk().expect("a whole batch"));
@@ -114,7 +114,7 @@ fn check_append<'a>(bytes: &'a [u8], rules: &Rules<'_>) -> Result<BatchView<'a>,
     }
 }
 
-/// `LogValidator.validateBatch` for an append of a client.
+/// Checks the header fields of a client's batch, such as its offset range and record count (`LogValidator.validateBatch`).
 fn check_header(header: &BatchHeader, rules: &Rules<'_>) -> Result<(), Refusal> {
     let partition = rules.topic_partition;
     let (base, last) = (header.base_offset, header.last_offset());

@@ -1,8 +1,8 @@
 //! Validates a produced batch by the rules of Kafka's `ProduceRequest.validateRecords`, `UnifiedLog.analyzeAndValidateRecords` and
 //! `LogValidator`, in that order, with Kafka's error codes and messages.
 //!
-//! The batch stays where it is. Uncompressed records are walked without a copy; compressed ones come through a window
-//! of a scratch buffer. Only `compression.type` other than `producer` makes a new batch.
+//! The batch is validated in place. Uncompressed records are read without copying; compressed records are decompressed incrementally into
+//! a scratch buffer. A new batch is built only if `compression.type` is not `producer`.
 //!
 //! Stricter than Kafka where it would store data that its own consumers cannot read, or return UNKNOWN_SERVER_ERROR:
 //! - offset deltas that are not 0, 1, 2, … and records whose size is not that of their fields: INVALID_RECORD;
@@ -10,10 +10,10 @@
 //!   UNSUPPORTED_COMPRESSION_TYPE;
 //! - the transactional flag without a producer id: INVALID_TXN_STATE.
 //!
-//! Less strict in one case: timestamps before 1970 are also accepted if the batch is recompressed, where Kafka fails with
-//! UNKNOWN_SERVER_ERROR. As in Kafka, a batch that has only such timestamps has no max timestamp (−1).
+//! Validation is less strict than Kafka's in one case: timestamps before 1970 are accepted even if the batch is recompressed, where Kafka
+//! fails with UNKNOWN_SERVER_ERROR. As in Kafka, a batch with only such timestamps has the max timestamp −1.
 //!
-//! What it does not know: producers' sequences and transactions, offsets, segments. Those are the log's.
+//! Batch validation does not cover producer sequences, transactions, offsets or segments; the log handles those.
 
 mod copied;
 mod frame;

@@ -10,7 +10,8 @@ use crate::varint::get_i32;
 /// Refuses a compressed batch that declares a record of more than `max_bytes`, before that record is decompressed. Malformed records
 /// are left to [`super::validate_in_place`].
 ///
-/// This decompresses the batch one more time, unless the limit of the whole batch is lower, as it is by default.
+/// This check decompresses the batch one more time. It is skipped if the size limit for the whole decompressed batch is at most
+/// `max_bytes`, as it is by default.
 pub fn check_record_sizes(
     bytes: &[u8],
     max_bytes: usize,

@@ -26,7 +26,7 @@ pub(super) struct Walk<'a> {
     sparse_delta: Option<i32>,
     /// Largest timestamp so far, −1 without one.
     pub(super) max_timestamp: i64,
-    /// A record is invalid or, in the first pass, may be.
+    /// Whether validation found an invalid record in the batch. In the first pass, it means only that a record may be invalid.
     faulty: bool,
     /// The record errors, collected in the second pass.
     report: Option<Report>,
@@ -34,7 +34,7 @@ pub(super) struct Walk<'a> {
 
 /// Why record validation stopped before the last record.
 enum Stop {
-    /// The bytes end inside the record that begins here.
+    /// The input ends inside a record. Holds the position at which that record starts.
     More(usize),
     /// The batch is invalid. The error is boxed because it is large and rare.
     Refused(Box<Refusal>),
@@ -62,7 +62,8 @@ impl<'a> Walk<'a> {
     fn new(header: &'a BatchHeader, rules: &'a Rules<'a>) -> Walk<'a> {
         let append_time =
             (header.timestamp_type() == TimestampType::LogAppendTime).then_some(header.max_timestamp);
-        // Kafka checks the timestamp type only if it does not check the timestamp's range.
+        // Reject a producer's `LogAppendTime` batch for its timestamp type only if the timestamp range check does not apply, as Kafka
+        // does.
         let bounded = rules.timestamp_type == TimestampType::CreateTime;
         let wrong_type = append_time.is_some_and(|time| !bounded || time == -1);
         let (earliest, latest) = if bounded {
@@ -194,7 +195,8 @@ impl<'a> Walk<'a> {
         at
     }
 
-    /// Checks a run of records whose timestamp deltas are between `least` and `most`.
+    /// Checks the timestamp limits and key requirement for many records at once, given their smallest and largest timestamp deltas,
+    /// `least` and `most`.
     fn check_aggregate(&mut self, least: i64, most: i64, all_have_keys: bool) {
         let base = self.header.base_timestamp;
         let span = self.append_time.map(|time| (time, time));

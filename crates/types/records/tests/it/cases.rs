@@ -22,7 +22,7 @@ const HOUR: i64 = 3_600_000;
 pub enum Reference {
     /// Apache Kafka returns the same error code and message.
     Same,
-    /// The same error code, with a different message that is not sent to clients.
+    /// Apache Kafka returns the same error code, but with a different message, which clients never see.
     SameCode,
     /// Apache Kafka returns a different result, which starts with this text.
     Differs(&'static str),
@@ -285,7 +285,7 @@ fn raw(codec_id: u8, count: i32, payload: &[u8]) -> Vec<u8> {
     edit(bytes, 57, &count.to_be_bytes())
 }
 
-/// A record with this offset delta; `claim` is added to its length, `tail` follows the value.
+/// Encodes a record with offset delta `delta`. `claim` is added to its declared length, and `tail` is appended after its value.
 fn record(delta: i32, claim: i32, tail: &[u8]) -> Vec<u8> {
     let mut body = vec![0, 0];
     varint::put_i32(&mut body, delta);
@@ -322,7 +322,7 @@ fn accepted() -> Vec<Case> {
         cases.push(Case::new(&format!("idempotent {codec:?}"), idempotent, "batch 0..299"));
         let untimed = batch_of(options(codec), &[-1, -1], true);
         cases.push(Case::new(&format!("untimed {codec:?}"), untimed, "batch 0..1"));
-        // The header's max timestamp is set right, with its checksum.
+        // A batch with a wrong max timestamp is accepted; validation corrects the timestamp and the checksum.
         let lying = edit(sample(codec), 35, &77i64.to_be_bytes());
         cases.push(Case::new(&format!("wrong max {codec:?}"), lying, "batch 0..4"));
         // A `LogAppendTime` batch is accepted if its timestamp is in bounds, and becomes `CreateTime`.

@@ -9,7 +9,8 @@ use headwater_records::{
 
 use crate::random::Random;
 
-/// Validates under rules that would refuse or change every batch of a producer.
+/// Validates copied batches under topic settings that would reject or rewrite any normally produced batch, to show that those settings do
+/// not apply to copies.
 fn validate(bytes: &mut [u8]) -> Result<(), ErrorCode> {
     let rules = Rules {
         topic_partition: &TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) },
@@ -26,7 +27,7 @@ fn validate(bytes: &mut [u8]) -> Result<(), ErrorCode> {
     validate_copied(bytes, &rules, &mut Scratch::new()).map_err(|refusal| refusal.error)
 }
 
-/// Each record's offset, and a description of the rest.
+/// Each record's offset, with its codec, timestamp type, timestamp, key and value as text.
 fn records(bytes: &[u8]) -> Vec<(i64, String)> {
     let mut found = Vec::new();
     for batch in batches(bytes).map(Result::unwrap) {

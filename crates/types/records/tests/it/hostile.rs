@@ -25,7 +25,7 @@ fn computed() -> Duration {
 }
 
 fn rules(topic_partition: &TopicPartition, random: &mut Random) -> Rules<'static> {
-    // Leaked, so that the rules can be `'static`.
+    // Leak the partition name, so that the validation rules can be `'static`.
     let topic_partition: &'static TopicPartition = Box::leak(Box::new(topic_partition.clone()));
     Rules {
         topic_partition,
@@ -164,13 +164,13 @@ fn wrap(codec: Codec, payload: &[u8]) -> Vec<u8> {
 
 /// Decompression bombs: about 1 MiB each, with the codec's highest expansion.
 fn bombs() -> Vec<(Codec, Vec<u8>)> {
-    // A record of 2 GiB begins; what follows are zeros.
+    // The payload is a record length prefix of about 2 GiB, followed by zeros.
     let mut head = vec![0xfe, 0xff, 0xff, 0xff, 0x0f];
     head.resize(100 << 20, 0);
     let gzip = Compression::of(Codec::Gzip).compress(&head);
     let lz4 = Compression::of(Codec::Lz4).compress(&head);
     let snappy = Compression::of(Codec::Snappy).compress(&head[..16 << 20]);
-    // Frame header without a size, window of 128 MiB; then blocks of one repeated byte, 128 KiB each.
+    // Build the zstd frame by hand: a header with a 128 MiB window and no content size, then run-length blocks of 128 KiB each.
     let mut zstd = vec![0x28, 0xb5, 0x2f, 0xfd, 0x00, 17 << 3];
     for _ in 0..250_000 {
         zstd.extend(&((128 << 10) << 3 | 0b010u32).to_le_bytes()[..3]);

@@ -1,6 +1,6 @@
 //! An allocator that counts, so that tests can bound what a call allocates.
 
-// The only way to see allocations is to be the allocator, and that trait is unsafe.
+// Allow unsafe code, because counting allocations requires implementing the unsafe trait `GlobalAlloc`.
 #![allow(unsafe_code)]
 
 use std::alloc::{GlobalAlloc, Layout, System};
@@ -21,23 +21,23 @@ fn count(bytes: isize) {
     PEAK.set(PEAK.get().max(NOW.get()));
 }
 
-// SAFETY: everything is handed to the system's allocator unchanged; the counters are plain cells of this thread.
+// SAFETY: every call is forwarded unchanged to the system allocator; the counters are thread-local cells.
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
-        // SAFETY: the caller's promise is passed on.
+        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded unchanged.
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
-        // SAFETY: the caller's promise is passed on.
+        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded unchanged.
         unsafe { System.alloc_zeroed(layout) }
     }
 
     unsafe fn dealloc(&self, pointer: *mut u8, layout: Layout) {
         count(-(layout.size() as isize));
-        // SAFETY: the caller's promise is passed on.
+        // SAFETY: the caller upholds the `GlobalAlloc` contract, and the arguments are forwarded unchanged.
         unsafe { System.dealloc(pointer, layout) }
     }
 }

@@ -80,7 +80,7 @@ fn damage_is_an_error_and_never_a_panic() {
                 assert!(BatchView::parse(&whole[..at]).is_err());
             }
         }
-        // The checksum covers all but offset and length.
+        // Corrupt each byte that the checksum protects, which is everything after the 12 bytes of offset and length.
         let first = batches(&segment).next().unwrap().unwrap().bytes();
         for at in 12..first.len() {
             let mut flipped = first.to_vec();

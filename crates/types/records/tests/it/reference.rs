@@ -1,4 +1,4 @@
-//! Against Apache Kafka's own classes: their batches are read here, ours there, and both judge the same requests.
+//! Compatibility tests against Apache Kafka's Java classes: each side reads the other's record batches, and both validate the same input.
 //!
 //! Runs where the reference's jars are (`$HEADWATER_CACHE/kafka-4.4.0/libs`); with `HEADWATER_REQUIRE_REFERENCE=1` their
 //! absence is a failure.

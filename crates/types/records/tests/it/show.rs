@@ -45,7 +45,8 @@ pub fn header(header: &BatchHeader) -> String {
     )
 }
 
-/// The batch and its records, read with our reader. Control batches in `theirs.txt` show the marker instead.
+/// Formats a batch and its records as text lines. With `markers`, a control batch shows its transaction marker instead, as in
+/// `theirs.txt`.
 pub fn batch(batch: &BatchView<'_>, markers: bool, scratch: &mut Scratch, lines: &mut Vec<String>) {
     batch.verify_crc().unwrap();
     lines.push(header(batch.header()));

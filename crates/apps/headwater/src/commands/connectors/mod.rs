@@ -230,7 +230,7 @@ impl Worker {
         let deadline = Instant::now() + START_TIMEOUT;
         let mut previous = Vec::new();
         while Instant::now() < deadline {
-            // A Java worker has no status at first.
+            // Ignore errors of the status request, because a Java Connect worker initially has no status for a new connector.
             let status = self.get(&["connectors", name, "status"], "").unwrap_or_default();
             let status: ConnectorStatus = parse(&status).unwrap_or_default();
             let states: Vec<_> = status.runs().map(|run| run.state).collect();

@@ -109,7 +109,7 @@ fn state_cell(state: RunState) -> Cell {
     }
 }
 
-/// Messages can quote records, whose control characters must not reach the terminal.
+/// Replaces control characters with spaces. Connect messages can quote records, whose control characters must not reach the terminal.
 pub(super) fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }

@@ -13,7 +13,7 @@ use crate::failure::Failure;
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Returns whether something was compared and no difference remains.
+/// Runs a connector's verification and waits for it. Returns true if data was compared and no difference remains.
 pub(super) fn run(worker: &Worker, name: &str, repair: bool, force: bool) -> Result<bool, Failure> {
     let path = ["connectors", name, "verification"];
     let mut body = worker.call("POST", &path, &format!("?repair={repair}&force={force}"), None)?;

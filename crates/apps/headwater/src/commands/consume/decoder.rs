@@ -6,9 +6,9 @@ use headwater_serdes::{Frame, JsonOptions, Part, RegistryClient, header_in};
 use crate::failure::Failure;
 
 pub struct Decoder {
-    /// `None` after a failure of the registry.
+    /// The schema registry client; `None` after a registry failure.
     registry: Option<RegistryClient>,
-    /// With `--decode`, a failure of the registry ends the command.
+    /// Whether a schema registry error fails the command instead of causing a warning. Set by `--decode`.
     is_required: bool,
     has_warned: bool,
     options: JsonOptions,
@@ -19,7 +19,8 @@ impl Decoder {
         Self { registry, is_required, has_warned: false, options: JsonOptions::default() }
     }
 
-    /// Protobuf fields have their declared names, as in the filters of the console and of `redrive`.
+    /// A decoder for evaluating record filters. It uses the declared Protobuf field names, as the filters of the console and `redrive`
+    /// do.
     pub fn for_filter(registry: Option<RegistryClient>) -> Self {
         Self {
             options: JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() },
@@ -42,7 +43,7 @@ impl Decoder {
         Ok(())
     }
 
-    /// The JSON of a key or value that has a schema and fits it.
+    /// Decodes a key or value to JSON with its registered schema; `None` if it has no schema id or does not match the schema.
     pub async fn json(
         &mut self,
         record: &ConsumedRecord<'_>,
@@ -55,7 +56,8 @@ impl Decoder {
         let topic = headwater_redrive::source_topic(record.headers()).unwrap_or(record.topic);
         match registry.decode_from(topic, part, frame, self.options).await {
             Ok(decoded) => return Ok(Some(decoded.json)),
-            // A small integer key starts with a zero byte, as the registry's wire format does, so keys cause no warning.
+            // Warn only once about undecodable values, and never about keys: a small integer key starts with a zero byte, and so looks
+            // like the schema registry's wire format.
             Err(error) if error.is_bad_data() && (part == Part::Key || self.has_warned) => {}
             Err(error) if error.is_bad_data() => {
                 self.has_warned = true;

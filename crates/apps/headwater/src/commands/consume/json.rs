@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::decoder::Decoder;
 use crate::failure::Failure;
 
-/// The text is assembled here, so that decoded values keep their field order and the digits of their numbers.
+/// Formats a record as one JSON line. It concatenates strings, so that decoded values keep their field order and numeric precision.
 pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<String, Failure> {
     let place = record.place();
     let mut members = vec![format!(
@@ -21,7 +21,7 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
     )];
     for (name, part, bytes) in [("key", Part::Key, record.key()), ("value", Part::Value, record.value())] {
         members.push(match decoder.json(record, part, bytes).await?.zip(bytes) {
-            // The JSON alone lacks the schema id, the Protobuf message and unknown fields.
+            // Include the raw bytes too, because the decoded JSON lacks the schema id, the Protobuf message type and unknown fields.
             Some((json, bytes)) => format!(
                 r#""{name}":{json},"{name}Base64":"{}","{name}Checksum":"{}""#,
                 STANDARD.encode(bytes),

@@ -99,7 +99,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         let ends = watch.run(ends(&admin, arguments, isolation(arguments, &mut given))).await?;
         let mut starts = watch.run(starts(&admin, arguments, selection.since_ms, &ends)).await?;
         if !starts.is_empty() {
-            // An offset reset may be needed, because the record at a start offset may have been deleted.
+            // Default to `auto.offset.reset=earliest`, because the record at a requested start offset may have been deleted.
             given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
         }
         let consumer = Consumer::from_properties(&runtime, &given)?;
@@ -228,7 +228,8 @@ impl Reader<'_> {
             }
             match self.open.keys().map(|partition| self.consumer.lag(partition)).sum::<Option<i64>>() {
                 Some(0) => return Ok(None),
-                // An unavailable partition must not be mistaken for the end of the topic.
+                // The lag has stopped changing. Check the cluster's health before ending, so that an unavailable partition is not
+                // mistaken for the end of the topic.
                 lag @ Some(_) if lag == earlier_lag => return self.watch.check().await.map(|()| None),
                 lag @ Some(_) => earlier_lag = lag,
                 None => {

@@ -194,7 +194,8 @@ async fn read(
     for group in admin.list_groups(&[], &[]).await? {
         if named.is_none_or(|name| *name == group.group_id) {
             match positions(admin, &group).await {
-                // DESCRIBE on the cluster also lists the groups that the user may not describe, such as those of the services.
+                // Skip unauthorized groups with a warning: with DESCRIBE on the cluster, ListGroups also returns groups that the user may
+                // not describe, such as those of the services.
                 Err(error) if named.is_none() && error.is(ErrorCode::GroupAuthorizationFailed) => {
                     let id = group.group_id.escape_debug();
                     eprintln!("Warning: group {id} is omitted, because the user lacks DESCRIBE on it.");
@@ -209,7 +210,7 @@ async fn read(
     }
     let deadline = Instant::now() + MARKER_TIMEOUT;
     for GroupLag { positions, .. } in &mut groups {
-        // Without READ on a topic, its lag includes transaction markers.
+        // Subtract transaction markers from the lag. Without READ on the topic this fails, and the lag includes them.
         if let Err(error) = discount_markers(&new_consumer, positions, deadline).await {
             tracing::debug!(%error, "cannot check a lag for transaction markers");
         }
@@ -355,7 +356,7 @@ async fn positions(admin: &Admin, group: &ListedGroup) -> headwater_client::Resu
     let offsets = offsets(admin, group).await?;
     let asked = offsets.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(asked, READ_ALL).await.into_iter();
-    // A deleted partition has no end offset.
+    // Skip partitions without an end offset, such as deleted ones.
     let ends = ends.filter_map(|(partition, end)| Some((partition, end.ok()?.offset)));
     let mut positions: Vec<Position> = ends
         .map(|(partition, end)| {

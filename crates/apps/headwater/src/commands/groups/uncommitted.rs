@@ -52,7 +52,7 @@ pub async fn streams_assignment(admin: &Admin, group: &str) -> Result<BTreeSet<T
     Ok(assigned)
 }
 
-/// The client would retry ListOffsets for a deleted or leaderless partition until its timeout.
+/// Returns the partitions that have a leader. The client would retry ListOffsets for a deleted or leaderless partition until its timeout.
 async fn with_leader(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Vec<TopicPartition> {
     let mut topics: Vec<String> = partitions.iter().map(|it| it.topic.clone()).collect();
     topics.dedup();
@@ -70,7 +70,8 @@ async fn with_leader(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Ve
     online
 }
 
-/// Omits the partitions whose offsets cannot be listed, such as deleted ones.
+/// Looks up the log start and end offsets of partitions that have no committed offset. Omits partitions for which the lookup fails, such
+/// as deleted ones.
 pub async fn measure(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Vec<UncommittedPartition> {
     let partitions = with_leader(admin, partitions).await;
     let offsets = async |spec: OffsetSpec| {

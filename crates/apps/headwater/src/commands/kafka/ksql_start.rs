@@ -1,6 +1,7 @@
 //! `ksql-server-start FILE`: the SQL service alone, configured by a properties file of ksqlDB's.
 //!
-//! A setting that restricts access and that we do not have is refused. Other unknown settings get a warning.
+//! Startup fails if the file enables an access restriction that Headwater's SQL service does not implement. Other unknown settings only
+//! cause a warning.
 
 use std::path::Path;
 
@@ -15,7 +16,7 @@ use crate::services::{self, ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Plan};
 use crate::settings;
 use crate::terminal::logging::{self, LogFormat};
 
-/// Settings that restrict access, each with the value that turns it off.
+/// The ksqlDB settings that restrict access, each with the value that means no restriction.
 const RESTRICTIONS: &[(&str, &str)] = &[
     ("authentication.method", "NONE"),
     ("ssl.client.authentication", "NONE"),
@@ -27,7 +28,7 @@ const RESTRICTIONS: &[(&str, &str)] = &[
     ("ksql.insert.into.values.enabled", "true"),
     ("ksql.readonly.topics", ""),
     ("ksql.properties.overrides.denylist", ""),
-    // In ksqlDB this setting also turns the REST API off.
+    // `ksql.queries.file` counts as an access restriction, because in ksqlDB it also disables the REST API.
     ("ksql.queries.file", ""),
 ];
 
@@ -65,7 +66,8 @@ pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
     })
 }
 
-/// Warns if ksqlDB has run with this service id, because its queries do not continue. The start does not wait for a broker.
+/// Warns if a ksqlDB command topic exists for this service id, because its queries are not taken over. The check runs in the background,
+/// so startup does not wait for a broker.
 fn report_command_topic(plan: &Plan) -> Result<(), Failure> {
     let topic = format!(
         "_confluent-ksql-{}_command_topic",
@@ -137,7 +139,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
         );
     }
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
-    // ksqlDB listens on any configured address, and by default on every interface.
+    // Allow non-loopback listeners, because ksqlDB listens on any configured address, and by default on every interface.
     plan.set_default(ALLOW_PUBLIC, "true");
     Ok((plan, file.into_keys().collect()))
 }

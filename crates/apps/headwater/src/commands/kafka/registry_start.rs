@@ -1,6 +1,6 @@
 //! `schema-registry-start FILE`: the registry alone, configured by a properties file of Confluent's.
 //!
-//! A setting that restricts access and that we do not have is refused. Other unknown settings get a warning.
+//! An unsupported setting that would restrict access is an error. Other unknown settings cause a warning.
 
 use std::path::Path;
 
@@ -13,7 +13,7 @@ use crate::services::{self, ADVERTISED_LISTENER, ALLOW_PUBLIC, LISTENER, Plan};
 use crate::terminal::logging::{self, LogFormat};
 use crate::{address, settings};
 
-/// Our settings of the registry, each with the names that it has in Confluent's file, the current one first.
+/// The supported Schema Registry settings. Each entry lists a setting's names in Confluent's properties file, the current name first.
 const REGISTRY_SETTINGS: &[&[&str]] = &[
     &["kafkastore.topic"],
     &["kafkastore.topic.replication.factor"],
@@ -85,7 +85,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     refuse_restrictions(&file)?;
     let mut plan = Plan::default();
     for names in REGISTRY_SETTINGS {
-        // Confluent's registry prefers the old name.
+        // If a setting is given under both names, use the old name's value, as Confluent's registry does.
         if let Some(value) =
             names.iter().filter_map(|name| file.remove(*name)).filter(|it| !it.is_empty()).last()
         {
@@ -117,7 +117,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     listen(&mut file, &mut plan)?;
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
     plan.set_default("headwater.registry.leader.eligibility", "true");
-    // Confluent's registry listens on any configured address, and by default on every interface.
+    // Allow non-loopback listeners, because Confluent's registry listens on any configured address, and by default on every interface.
     plan.set_default(ALLOW_PUBLIC, "true");
     Ok((plan, file.into_keys().collect()))
 }
@@ -125,7 +125,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
 /// The settings in `file` that enable an unsupported restriction: those of Confluent's HTTP server and registry, and those in `more`.
 pub(super) fn restrictions<'a>(file: &'a Properties, more: &[(&str, &str)]) -> Vec<&'a str> {
     let restricts = |(key, value): &(&String, &String)| {
-        // The settings of a named listener have the prefix `listener.name.NAME.`.
+        // Strip the prefix `listener.name.NAME.`, so that per-listener settings are checked too.
         let key =
             key.strip_prefix("listener.name.").and_then(|rest| Some(rest.split_once('.')?.1)).unwrap_or(key);
         let off =

@@ -1,6 +1,7 @@
 //! `kafka-rest-start FILE`: the REST Proxy alone, configured by a properties file of Confluent's.
 //!
-//! A setting that restricts access and that we do not have is refused. Other unknown settings get a warning.
+//! Startup fails if the file enables an access restriction that Headwater's REST Proxy does not implement. Other unknown settings only
+//! cause a warning.
 
 use std::path::Path;
 
@@ -24,7 +25,7 @@ const RESTRICTIONS: &[(&str, &str)] = &[
     ("api.v3.produce.rate.limit.enabled", "false"),
     ("rate.limit.enable", "false"),
     ("csrf.prevention.enable", "false"),
-    // All clients share the settings with the prefix `client.`.
+    // Separate security protocols for producers and consumers are unsupported: all Kafka clients share the `client.` settings.
     ("producer.security.protocol", "PLAINTEXT"),
     ("consumer.security.protocol", "PLAINTEXT"),
 ];
@@ -63,7 +64,8 @@ fn translate(mut file: Properties) -> Result<Plan, Failure> {
             let brokers = Vec::from_iter(value.split(',').filter_map(servers::whole));
             plan.client.insert(name.to_owned(), brokers.join(","));
         } else if ["security.", "ssl.", "sasl."].iter().any(|start| name.starts_with(start)) {
-            // The settings are sorted by name, so one with the prefix `client.` comes first and takes precedence.
+            // Keep an existing value, so that a setting with the prefix `client.` takes precedence: the settings are sorted by name, so
+            // it was inserted first.
             plan.client.entry(name.to_owned()).or_insert(value);
         } else {
             plan.set(

@@ -10,7 +10,7 @@ use headwater_tools::console::Console;
 
 use crate::nodes::{self, Running};
 
-/// Only nodes started by this command are stopped.
+/// The start command of the nodes that `kafka-server-stop` stops. Nodes started in other ways keep running.
 const STARTER: &str = "kafka-server-start";
 const USAGE: &str = "USAGE: kafka-server-stop [--process-role=ROLES] [--node-id=ID]
 
@@ -22,7 +22,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         console.line(USAGE);
         return 0;
     }
-    // Many scripts pass a configuration file, which Kafka's tool ignores.
+    // Accept positional arguments: many scripts pass a configuration file, which Kafka's tool ignores.
     let known = |word: &&String| {
         !word.starts_with('-') || ["--process-role=", "--node-id="].iter().any(|name| word.starts_with(name))
     };

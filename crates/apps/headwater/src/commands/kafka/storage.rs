@@ -1,6 +1,6 @@
 //! `kafka-storage` (`kafka.tools.StorageTool`): the commands of `headwater storage` with Kafka's options and help texts.
 //!
-//! `crate::commands::storage` lists the differences from Kafka.
+//! For the differences from Apache Kafka's `kafka-storage`, see `crate::commands::storage`.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

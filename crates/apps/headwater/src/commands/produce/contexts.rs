@@ -13,9 +13,9 @@ use super::schema::InputFormat;
 const MAX_CHECKED_IDS: usize = 200;
 
 pub struct ContextCheck {
-    /// `None` after a failure of the registry, which an import does not need.
+    /// The schema registry client. `None` after a registry failure, in which case the import continues without schema id checks.
     registry: Option<RegistryClient>,
-    /// The pairs of an exported topic's subject and a schema id that are already checked.
+    /// The (subject of the exported topic, schema id) pairs already checked against the registry, so that each is looked up only once.
     checked: BTreeSet<(String, SchemaId)>,
 }
 
@@ -31,7 +31,7 @@ impl ContextCheck {
     /// Warns once for each schema id that means another schema in `topic` than in the exported topic.
     pub fn check(&mut self, topic: &str, record: &Record) {
         let Some(source) = record.topic.as_deref().filter(|source| *source != topic) else { return };
-        // A dead letter is read in the context of the topic that its headers name.
+        // Skip dead letters: their schema ids are resolved in the schema context of the source topic named in their headers.
         let headers = record.headers.iter().map(|(name, value)| (name.as_bytes(), value.as_deref()));
         if headwater_redrive::source_topic(headers).is_some() {
             return;
@@ -57,7 +57,8 @@ impl ContextCheck {
     }
 }
 
-/// Whether an id means another schema for the subject `new` than for `old`. Fails if it means none for `old`.
+/// Whether a schema id resolves to a different schema, or to none, under subject `new` than under `old`. Fails if the id is unknown under
+/// `old`.
 fn differs(registry: &RegistryClient, old: &str, new: &str, id: SchemaId) -> headwater_serdes::Result<bool> {
     let exported = block_on(registry.schema_in(old, id))?;
     match block_on(registry.schema_in(new, id)) {

@@ -43,7 +43,7 @@ impl<'a> Mistakes<'a> {
     }
 }
 
-/// Whether `holds` is true for the first time.
+/// Returns true only the first time that the condition `holds` is met, and records that in `seen`.
 fn is_first(seen: &mut bool, holds: impl FnOnce() -> bool) -> bool {
     let is_first = !*seen && holds();
     *seen |= is_first;

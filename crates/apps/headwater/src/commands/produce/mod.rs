@@ -309,7 +309,7 @@ impl<'a> Writer<'a> {
         let mut described =
             self.watch.run(async { Ok(admin.describe_configs(vec![asked], false, false).await) }).await?;
         admin.close();
-        // A topic that does not exist yet, or that this user may not describe, keeps the default.
+        // Use the default request size if the topic does not exist yet or the user may not describe it.
         let limit = described.pop().and_then(|(_, settings)| settings.ok()?.pop()?.value?.parse().ok());
         let limit: usize = limit.unwrap_or(0).max(DEFAULT_REQUEST_BYTES);
         let mut given = self.given.clone();

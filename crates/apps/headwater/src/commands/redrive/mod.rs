@@ -1,4 +1,5 @@
-//! `headwater redrive TOPIC`: shows the letters of a dead-letter topic, or sends them back. `headwater-redrive` does the work.
+//! `headwater redrive TOPIC`: shows the records of a dead-letter topic, or sends them back for reprocessing. Implemented in
+//! `headwater-redrive`.
 
 mod text;
 

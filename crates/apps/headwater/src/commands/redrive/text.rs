@@ -22,7 +22,7 @@ fn age(timestamp_ms: i64, now_ms: i64) -> String {
     }
 }
 
-/// A hint at the option that sends dead letters skipped for this reason.
+/// A hint that names the command-line option with which dead letters skipped for `reason` can be sent anyway.
 fn remedy(reason: SkipReason) -> &'static str {
     match reason {
         SkipReason::FailedAgain => " A higher --max-redrives sends it.",

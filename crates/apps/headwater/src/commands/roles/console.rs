@@ -1,4 +1,4 @@
-//! The console in place of Kafbat UI or Control Center.
+//! Runs the console as a replacement for a Kafbat UI or Confluent Control Center container, configured by their environment variables.
 
 use headwater_client::config::Properties;
 
@@ -19,7 +19,7 @@ const RESTRICTIONS: &[(&str, &str)] = &[
     ("RBAC", ""),
     ("SERVERSSL", "false"),
     ("SERVERADDRESS", "0.0.0.0"),
-    // A Spring configuration file can set any of the other restrictions.
+    // Treat Spring configuration variables as access restrictions too, because they can set any other restriction in this list.
     ("SPRINGCONFIG", ""),
     ("SPRINGAPPLICATIONJSON", ""),
     ("KAFKACLUSTERS0MASKING", ""),
@@ -47,8 +47,8 @@ fn refuse_restrictions(variables: &Properties) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Spring also reads system properties, which take precedence, and variables with names such as `kafka.clusters[0].read-only`.
-/// Returns all of them with the usual names of variables.
+/// Returns all Spring settings, normalized to environment variable names. Spring also reads JVM system properties, which take precedence,
+/// and variables with names such as `kafka.clusters[0].read-only`.
 fn spring_variables(environment: &Properties) -> Result<Properties, Failure> {
     let [tool_options, options] =
         ["JAVA_TOOL_OPTIONS", "JAVA_OPTS"].map(|name| system_properties(environment, name));

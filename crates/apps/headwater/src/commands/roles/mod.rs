@@ -1,4 +1,5 @@
-//! The image's roles. `server --from-env` starts a service instead of a node if it gets the variables of that service's usual image.
+//! Selects what the Docker image runs. `server --from-env` starts a service instead of a node if it gets the environment variables of
+//! that service's usual image.
 
 mod console;
 
@@ -14,7 +15,7 @@ use crate::failure::Failure;
 use crate::{services, settings};
 
 struct Role {
-    /// The variables with the brokers' addresses. Any of them selects the role.
+    /// The environment variables that give this service its bootstrap servers. Setting any of them makes the container run this service.
     selectors: &'static [&'static str],
     /// Converts the environment to the service's settings.
     settings: fn(&Properties) -> Result<Properties, Failure>,
@@ -91,7 +92,8 @@ const DEBEZIUM_SETTINGS: &[(&str, &str, Option<&str>)] = &[
     ("REST_PORT", "rest.port", None),
 ];
 
-/// Name prefixes of variables that only a service's container has, each with the variable that would select its role.
+/// Prefixes of environment variables that indicate a service's container, such as Schema Registry's, each with the variable that makes
+/// the image run that service.
 const SERVICE_VARIABLES: &[(&[&str], &str)] = &[
     (
         &["SCHEMA_REGISTRY_KAFKA", "SCHEMA_REGISTRY_HOST_NAME", "SCHEMA_REGISTRY_LISTENERS"],
@@ -159,11 +161,11 @@ fn select(variables: &Properties) -> Result<Option<&'static Role>, Failure> {
 
 fn settings_after(prefix: &str, variables: &Properties) -> Result<Properties, Failure> {
     let mut settings = Properties::new();
-    // Kubernetes sets NAME_PORT=tcp://… for each service in the namespace.
+    // Skip the `NAME_PORT=tcp://…` variables that Kubernetes sets for each service in the namespace.
     for (name, value) in variables.iter().filter(|(_, value)| !value.starts_with("tcp://")) {
         let Some(key) = from_env::key_after(prefix, name) else { continue };
         let is_for_jvm = key.ends_with("opts") || key.starts_with("log4j.") || key.starts_with("jmx.");
-        // `SCHEMA_REGISTRY_URL` and its like are for clients.
+        // Skip JVM options, and variables such as `SCHEMA_REGISTRY_URL`, which configure clients.
         if !is_for_jvm && key != "url" {
             settings.insert(key, from_env::property_value(name, value)?);
         }
@@ -178,7 +180,8 @@ fn system_properties(variables: &Properties, name: &str) -> Properties {
     pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
 }
 
-/// In ksqlDB, system properties override the other settings.
+/// Collects settings from `KSQL_*` environment variables and from the system properties in `KSQL_OPTS`. As in ksqlDB, system properties
+/// take precedence.
 fn ksql_settings(variables: &Properties) -> Result<Properties, Failure> {
     let mut settings = settings_after("KSQL_", variables)?;
     settings.extend(system_properties(variables, "KSQL_OPTS"));

@@ -268,7 +268,7 @@ impl Registration {
     /// Reads the file, and warns of keywords that the registry accepts but that no record can be checked against.
     fn read(&self, registry: &RegistryClient) -> Result<SchemaText, Failure> {
         let schema = self.options.read(&self.file, registry)?;
-        // The registry reports a schema that cannot be parsed.
+        // Ignore schema parse errors here, because the registry reports them.
         if let Ok(resolved) = block_on(registry.resolve_in(&self.subject, schema.clone()))
             && let Ok(codec) = resolved.codec()
         {
@@ -291,7 +291,8 @@ impl Registration {
     }
 
     fn refusal(&self, registry: &RegistryClient, schema: &SchemaText) -> Result<Option<String>, Failure> {
-        // A version that exists is accepted again, even if it is incompatible with later ones.
+        // Skip the compatibility check for an already registered schema: the registry accepts it again even if it is incompatible with
+        // later versions.
         if block_on(registry.lookup(&self.subject, schema, self.normalize)).is_ok() {
             return Ok(None);
         }

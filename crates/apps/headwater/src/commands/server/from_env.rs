@@ -20,7 +20,7 @@ use crate::settings;
 
 /// Where a configuration file may be mounted.
 const MOUNTED: &str = "/mnt/shared/config/server.properties";
-/// The cluster id of the image when none is given.
+/// The cluster id that the container image uses if the environment specifies none.
 const DEFAULT_CLUSTER_ID: &str = "5L6g3nShT-eMCtK--X86sw";
 const PREFIX: &str = "KAFKA_";
 
@@ -115,7 +115,8 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
     }
     secrets::resolve(&mut texts, secrets)?;
     jaas_file::apply(&mut texts, variables.get("KAFKA_OPTS").map_or("", String::as_str))?;
-    // With several controllers Kafka's defaults apply, because a single replica of the offsets would be lost with its node.
+    // Default the replication factors and minimum ISR to 1 only for a single controller. With several, keep Kafka's defaults, because a
+    // single replica of the offsets topic would be lost with its node.
     let has_several = |key: &&str| texts.get(*key).is_some_and(|controllers| controllers.contains(','));
     let is_cluster =
         ["controller.quorum.voters", "controller.quorum.bootstrap.servers"].iter().any(has_several);
@@ -196,7 +197,7 @@ fn key(variable: &str) -> Option<String> {
     key_after(PREFIX, variable)
 }
 
-/// As [`key`], for a variable with another prefix.
+/// Converts an environment variable with the given prefix to a setting name, by the rules of [`key`].
 pub fn key_after(prefix: &str, variable: &str) -> Option<String> {
     let name = variable.strip_prefix(prefix)?.to_lowercase();
     let key = name.replace('_', ".").replace("...", "-").replace("..", "_");
@@ -260,7 +261,7 @@ mod tests {
         assert!(malformed.0.starts_with("KAFKA_X has a"), "{malformed}");
     }
 
-    /// The variables of `docker/examples/docker-compose-files/single-node/ssl` of Apache Kafka.
+    /// Uses the environment variables of Apache Kafka's example `docker/examples/docker-compose-files/single-node/ssl`.
     #[test]
     fn stores_and_passwords_are_found_in_the_directory_of_secrets() {
         let secrets = headwater_testkit::TempDir::new("secrets");
@@ -409,7 +410,8 @@ mod tests {
             of(&[("KAFKA_NUM_PARTITIONS", "3")]).expect("valid"),
             &[("num.partitions", "3"), ("listeners", everywhere)],
         );
-        // The configuration of a ZooKeeper-mode broker, without `zookeeper.connect`.
+        // Environment variables written for a ZooKeeper-mode broker also start a single-node cluster, once `zookeeper.connect` is
+        // removed.
         let old = [
             ("KAFKA_BROKER_ID", "3"),
             ("KAFKA_ADVERTISED_LISTENERS", "IN://kafka:9093,OUT://localhost:9092"),

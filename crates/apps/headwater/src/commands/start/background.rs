@@ -38,7 +38,7 @@ pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<
     // No timeout: log recovery may take minutes, and Ctrl-C here does not stop the node.
     let (mut next_report, mut reported) = (Instant::now() + REPORT_INTERVAL, None);
     let node = loop {
-        // The node writes its port file after its run file.
+        // Also wait for the port file, which the node writes after its run file reports readiness.
         if let Some(node) = process.ready()?
             && port_file.is_none_or(|file| file.as_os_str() == STANDARD_OUTPUT || file.exists())
         {
@@ -79,7 +79,7 @@ fn open_log(directory: &Path) -> io::Result<(File, u64)> {
 pub struct Detached {
     pub child: Child,
     pub directory: PathBuf,
-    /// Stays open, because an ephemeral node deletes its directory when it fails.
+    /// The node's log file. It is kept open, because an ephemeral node deletes its directory when it fails.
     log_reader: File,
     log_begin: u64,
 }

@@ -19,7 +19,8 @@ use crate::storage::{Membership, REMOVED_FILE};
 use crate::{address, nodes};
 use headwater_health::words;
 
-/// The leader of a quorum contacts a silent voter every second, by default.
+/// How long to listen on the controller port for a request from another cluster's quorum. By default, a quorum leader contacts an
+/// unresponsive voter every second.
 const VOTER_WAIT: Duration = Duration::from_millis(1_500);
 const ACCEPT_INTERVAL: Duration = Duration::from_millis(10);
 /// The client id of a controller's raft client begins with this, in Headwater and in Apache Kafka.
@@ -59,7 +60,8 @@ pub fn may_secure_alone(directory: &Path) -> Result<(), Failure> {
 pub fn nodes_are_authorized(config: &NodeConfig, count: usize) -> Result<(), Failure> {
     let Some(authorizer) = &config.authorizer else { return Ok(()) };
     let is_anonymous = config.logins(CONTROLLER).is_none() && config.encryption(CONTROLLER).is_none();
-    // A single voter elects itself, and then has the metadata that it needs to authorize others.
+    // `allow.everyone.if.no.acl.found` is enough with a single voter, which elects itself and then has the metadata to authorize other
+    // nodes.
     let is_open = count < VOTERS && authorizer.allow_everyone_if_no_acl_found;
     if count == 1
         || is_open
@@ -94,13 +96,14 @@ pub fn address_is_unclaimed(member: &Member) -> Result<(), Failure> {
     )))
 }
 
-/// The broker that a cluster with running nodes on this machine has registered at `listen`, and the address of one of those nodes.
+/// Checks whether a cluster running on this machine has a broker registered at the address `listen`. Returns that broker's id and the
+/// address of a running node of its cluster.
 fn local_member_at(listen: &HostPort) -> Option<(i32, String)> {
     if listen.port == 0 {
         return None;
     }
     let running = nodes::all_running().ok()?;
-    // A node that runs on the port is reported when the bind fails.
+    // Skip a node that is running on the same port; the failing bind reports that conflict.
     let running =
         running.iter().filter(|it| it.command == "start" && !it.owned && it.port() != Some(listen.port));
     let mut asked = BTreeSet::new();

@@ -45,7 +45,8 @@ pub fn configuration(
         secured.configure(&mut texts);
     }
     if member.listen.port == 0 {
-        // A client port of 0 suggests several nodes on this machine, so the metrics use a free port too.
+        // If the Kafka listener uses port 0, give the metrics endpoint an ephemeral port too, because several nodes probably run on this
+        // machine.
         texts.insert("headwater.metrics.listener".to_owned(), "127.0.0.1:0".to_owned());
     }
     if !arguments.preparations.faults.is_empty() {

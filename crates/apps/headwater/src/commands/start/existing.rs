@@ -20,7 +20,7 @@ pub fn nodes(root: &Path, count: u16) -> Result<Vec<PathBuf>, Failure> {
         && newest.last_offset.is_none()
         && found.iter().all(|it| has_never_run(it))
     {
-        // The first start was interrupted while it formatted the directories.
+        // The cluster's first start was interrupted while formatting the node directories. Undo the partial formatting and start over.
         found.iter().try_for_each(|it| unformat(it).map_err(|error| Failure::about(it.display(), error)))?;
         return Ok(Vec::new());
     }
@@ -46,7 +46,8 @@ pub fn nodes(root: &Path, count: u16) -> Result<Vec<PathBuf>, Failure> {
     Ok(found)
 }
 
-/// Refuses to create a CA unless all members get it, and start with it.
+/// Checks that `--secure` may create a CA for an existing cluster: all its nodes must be stopped and have their data in `directories`, so
+/// that all of them restart with the CA.
 pub fn may_secure(directories: &[PathBuf]) -> Result<(), Failure> {
     for directory in directories {
         if nodes::node_on(directory)?.is_some() {

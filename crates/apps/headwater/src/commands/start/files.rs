@@ -28,7 +28,8 @@ pub fn put(folder: &Path, name: &str, mode: u32, text: &str) -> Result<(), Failu
 
 /// Creates a directory that only its owner can enter, or takes the access of group and others away from one that exists.
 ///
-/// A directory of another owner, such as a mounted volume, cannot be changed. That is a warning: the node can still use it.
+/// The mode of a directory that another user owns, such as a mounted volume, cannot be changed. This only logs a warning, because the
+/// node can still use the directory.
 pub fn make_private(directory: &Path) -> Result<(), Failure> {
     const PRIVATE: u32 = 0o700;
     let failed = |error| Failure::about(directory.display(), error);

@@ -67,7 +67,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
     let requested = arguments.tiered_storage.as_deref();
     let location = tiered::location(local_directory.unwrap_or(folder), requested)?;
     let arguments = &StartArguments { tiered_storage: location.clone(), ..arguments.clone() };
-    // Services listen on loopback by default, so only those of one machine can work together.
+    // Share the services only with a node on this machine, because they listen on loopback by default.
     let has_services = local.as_ref().is_some_and(|node| node.services.is_some());
     if let Some(directory) = local_directory.filter(|_| has_services) {
         member.shared_services =
@@ -84,7 +84,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
         }
         check_addresses(&view, server, &member)?;
         enter(&mut member, &view);
-        // Validate everything before a node id is claimed.
+        // Validate the configuration and listeners first, so that an invalid setup does not use up a node id.
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         check_listeners(&session, &view, &config.listeners.inter_broker).await?;
         if !config.remote_log().is_enabled {
@@ -118,7 +118,8 @@ pub async fn complete(runtime: &Runtime, node: &Running, quiet: bool, balances: 
     grown.await.map_err(|failure| Failure(format!("{failure}\n{UNFINISHED}")))
 }
 
-/// Like [`complete`], for a node in another process, which Ctrl-C leaves running.
+/// Completes the cluster join ([`complete`]) of a node that runs in another process. Ctrl-C interrupts this command and leaves the node
+/// running.
 pub fn complete_in_background(node: &Running, quiet: bool, balances: bool) -> Result<(), Failure> {
     headwater_client::run(async |runtime| {
         match select2(runtime.shutdown_signal(), complete(&runtime, node, quiet, balances)).await {
@@ -133,7 +134,7 @@ fn enter(member: &mut Member, view: &View) {
     member.controllers = view.controllers().map(|(_, at)| at.to_string()).collect::<Vec<_>>().join(",");
 }
 
-/// The address of this machine from which it reaches `server`.
+/// Connects to `server` and returns the local IP address of that connection.
 fn reach(server: &str) -> Result<IpAddr, Failure> {
     let stream = connect(server, CONNECT_TIMEOUT).map_err(|failure| match address::split(server) {
         Ok((host, _)) if !address::is_loopback(&host) => Failure(format!(
@@ -274,7 +275,7 @@ async fn claim_id(session: &Session, view: &View) -> Result<i32, Failure> {
             match outcome {
                 Err(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => {}
                 Err(error) => return Err(Failure::about(name, error)),
-                // Another node has already claimed this id, registered, and deleted the topic.
+                // Skip this node id: another node has already reserved it, registered, and deleted its reservation topic.
                 Ok(_) if session.controllers(view).await?.contains_key(&id) => {
                     session.admin.delete_topics(std::slice::from_ref(&name)).await?;
                 }

@@ -29,8 +29,8 @@ pub struct Member {
     pub controller_port: Option<u16>,
     /// The value of `controller.quorum.bootstrap.servers`, comma-separated.
     pub controllers: String,
-    /// The services' directory of the first node, if this node runs services together with it. Connectors move between the nodes of a
-    /// machine, so all use its files.
+    /// The services' state directory that this node shares with the first node on the machine, if any. It is shared because connectors
+    /// can move between those nodes and need the same files.
     pub shared_services: Option<PathBuf>,
 }
 
@@ -60,7 +60,7 @@ impl Member {
     pub fn save(&self, folder: &Path) -> Result<(), Failure> {
         let Some(port) = self.controller_port else { return Ok(()) };
         let (listen, port) = (self.listen.to_string(), port.to_string());
-        // Relative where possible, so that the directory of a whole cluster can move.
+        // Store the services' directory as a relative path where possible, so that a whole cluster's directory can be moved.
         let shared =
             self.shared_services.as_deref().map(|path| path.strip_prefix(parent(folder)).unwrap_or(path));
         let entries = [("listen", &*listen), ("controller.port", &port), ("controllers", &self.controllers)];
@@ -74,7 +74,7 @@ impl Member {
         files::put(folder, FILE, PUBLIC, &text)
     }
 
-    /// The services' directory that a node shares if it joins this one, whose data directory is `directory`.
+    /// The services' state directory that a joining node shares with this node. `directory` is this node's data directory.
     pub fn services_to_share(&self, directory: &Path) -> PathBuf {
         self.shared_services.clone().unwrap_or_else(|| services::directory_beside(directory))
     }
@@ -84,7 +84,7 @@ impl Member {
         let mut texts = start_properties(&self.listen.to_string(), directory);
         let mut set = |key: &str, value| texts.insert(key.to_owned(), value);
         set("node.id", self.node_id.to_string());
-        // Leadership returns to a restarted node within seconds; Kafka's default is five minutes.
+        // Check leader imbalance often, so that leadership returns to a restarted node within seconds; Kafka's default is five minutes.
         set("leader.imbalance.check.interval.seconds", "5".to_owned());
         set("headwater.failover.timeout.ms", "2000".to_owned());
         if let Some(port) = self.controller_port {
@@ -94,7 +94,7 @@ impl Member {
             };
             set("listeners", listeners(&self.listen.host));
             if self.listen.host.is_empty() {
-                // A controller that binds every interface would otherwise advertise localhost.
+                // Advertise the host name, because a controller that binds every interface would otherwise advertise localhost.
                 set("advertised.listeners", listeners(&address::host_name()));
             }
         }
@@ -105,7 +105,7 @@ impl Member {
     }
 }
 
-/// The absolute path of the directory that has a data directory and its services' directory.
+/// The absolute path of a data directory's parent, which also contains the services' state directory.
 fn parent(directory: &Path) -> PathBuf {
     services::directory_beside(directory).with_file_name("")
 }

@@ -99,7 +99,7 @@ fn check_before_start(directory: &Path, arguments: &StartArguments) -> Result<()
     Ok(())
 }
 
-/// The broker of `--join`, or `None` in a detached child process.
+/// The broker address given with `--join`. Always `None` in a detached child process.
 fn joins(arguments: &StartArguments) -> Option<&str> {
     arguments.join.as_deref().filter(|_| arguments.detached_in.is_none())
 }
@@ -158,7 +158,7 @@ fn run_in(
     let (quiet, balances) = (arguments.quiet, arguments.balance);
     let complete: &PostStartTask = &move |runtime, node| {
         Box::pin(async move {
-            // The node serves even if the cluster could not be grown.
+            // Only warn if growing the cluster fails, because the joined node can still serve clients.
             if let Err(failure) = join::complete(&runtime, &node, quiet, balances).await {
                 tracing::warn!("{failure}");
             }
@@ -184,7 +184,7 @@ fn run_in(
         banner: !arguments.quiet && arguments.detached_in.is_none(),
         is_new_cluster,
         ipv6_loopback: true,
-        // A Kafka broker often already uses the default port.
+        // Give a hint on a port conflict, because a Kafka broker often already uses the default port.
         port_conflict_hint: Some("`--listen 9192` takes another port, `headwater list` shows your nodes."),
         owned: arguments.with_parent || companion.is_some(),
         must_be_found: arguments.detached_in.is_some(),

@@ -5,7 +5,7 @@ use headwater_base::config::node::{Listener, NodeConfig};
 use crate::address;
 use crate::failure::Failure;
 
-/// Without authentication only this machine may connect.
+/// Rejects unsecured Kafka or metrics listeners on non-loopback addresses.
 pub fn check(config: &NodeConfig) -> Result<(), Failure> {
     let open_metrics = config.metrics_listener.as_ref().filter(|_| config.metrics_token().is_none());
     if let Some(listener) = open_metrics.filter(|it| !address::is_loopback(&it.host)) {

@@ -1,6 +1,7 @@
 //! Stores the configured names of the services' topics, groups and transactional ids in a secured data directory.
 //!
-//! An `--override` lasts for one start, but a renamed config topic keeps its passwords, and other nodes may still use it.
+//! The names must stay protected after a restart: an `--override` applies to one start only, but a config topic that it named still
+//! contains passwords, and other nodes may still use it.
 
 use std::path::Path;
 
@@ -15,7 +16,7 @@ use crate::settings;
 
 const FILE: &str = ".headwater_protected";
 
-/// Adds the stored names to the settings `headwater.acl.protected.*` in `lists`.
+/// Adds the protected resource names stored in the data directory to the `headwater.acl.protected.*` settings in `lists`.
 pub fn add_stored(directory: &Path, lists: &mut Properties) -> Result<(), Failure> {
     let stored = read(directory)?;
     for (_, setting) in ProtectedResources::SETTINGS {

@@ -34,7 +34,7 @@ mod tests {
     fn a_reserved_port_is_bound_only_by_its_number() -> io::Result<()> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let mut reserved = BTreeMap::new();
-        // Without the reservations, Linux would repeat one of the 50 ports about 20 times.
+        // Bind 3,000 ephemeral ports. Without the reservations, Linux would return one of the 50 reserved ports about 20 times.
         for _ in 0..3_000 {
             let listener = bind(0)?;
             let port = listener.local_addr()?.port();

@@ -25,10 +25,11 @@ use crate::services::Plan;
 use crate::settings;
 use crate::storage;
 
-/// Files that only the node reads.
+/// The CA's private key file, one of the files that only the node reads.
 const AUTHORITY_KEY_FILE: &str = ".headwater_authority.key";
 const NODE_FILE: &str = ".headwater_node.pem";
-/// The files that all nodes of a cluster share. The last one marks a directory as secured.
+/// The names and permissions of the security files that all nodes of a cluster share. The presence of the last one, the CA's private key,
+/// marks a data directory as secured.
 const SHARED: [(&str, u32); 3] =
     [(AUTHORITY_FILE, PUBLIC), (CLIENT_FILE, SECRET), (AUTHORITY_KEY_FILE, SECRET)];
 
@@ -141,7 +142,8 @@ impl Secured {
         base64::encode_url(&scram::salted_password(SaslMechanism::ScramSha256, &self.password, b"metrics", 1))
     }
 
-    /// Derived like the metrics token, so a directory that an earlier release secured needs no new file.
+    /// The password of the services' principal. It is derived from the initial user's password, so a directory secured by an earlier
+    /// release needs no new file.
     fn services_password(&self) -> String {
         base64::encode_url(&scram::salted_password(
             SaslMechanism::ScramSha256,
@@ -267,7 +269,7 @@ pub fn accept_sign_on(services: &Plan, texts: &mut BTreeMap<String, String>) {
     for (setting, value) in defaults {
         texts.entry(setting.to_owned()).or_insert_with(|| value.to_owned());
     }
-    // The provider may have accounts with the names of our super users.
+    // Reserve the super users' names, because the OAuth identity provider may have accounts with the same names.
     let reserved = texts.entry("headwater.oauth.reserved.users".to_owned()).or_default();
     let users = reserved.split(',').map(str::trim).filter(|user| !user.is_empty());
     *reserved = Vec::from_iter(BTreeSet::from_iter(users.chain([USER, SERVICES_USER]))).join(",");
@@ -289,7 +291,8 @@ pub fn secured_services(client_file: &Path, plan: &mut Plan) -> Result<(), Failu
 
 /// Whether a directory has the non-hidden files that only `--secure` writes. They survive a copy that omits hidden files.
 fn was_secured(folder: &Path) -> bool {
-    // A user's own file may have the same name, but it refers to the CA's file and does not inline the certificate.
+    // Recognize the generated client properties file by its inlined CA certificate. A user's own file of the same name refers to the CA's
+    // file instead.
     let is_ours = |texts: BTreeMap<String, String>| texts.contains_key("ssl.truststore.certificates");
     let client = folder.join(CLIENT_FILE);
     folder.join(METRICS_TOKEN_FILE).exists()
@@ -298,7 +301,7 @@ fn was_secured(folder: &Path) -> bool {
             && settings::read(&client).map_or(true, is_ours))
 }
 
-/// Copies the CA, the initial user's credentials and the protected names from another node's data directory.
+/// Copies the CA, the initial user's credentials and the list of ACL-protected resource names from another node's data directory.
 pub fn share(from: &Path, to: &Path) -> Result<(), Failure> {
     files::make_private(to)?;
     protected_names::copy(from, to)?;
@@ -331,7 +334,7 @@ fn names(config: &NodeConfig, more: Vec<String>) -> Vec<String> {
     let listeners = config.listeners.bound.iter().chain(&config.listeners.advertised);
     names.extend(listeners.map(|it| it.address.host.clone()));
     names.extend(config.metrics_listener.iter().map(|it| it.host.clone()));
-    // Local commands connect to the IP address that the node is bound to.
+    // Add the bound IP addresses to the certificate's names, because local commands connect to them.
     let bound =
         config.listeners.bound.iter().filter_map(|it| (it.address.host.as_str(), 0).to_socket_addrs().ok());
     names.extend(bound.flatten().map(|address| address.ip().to_string()));

@@ -38,7 +38,7 @@ pub fn plan(
         Some(OFF) if arguments.usual_ports => {
             return Err(Failure("--usual-ports needs the services, and --services is off.".to_owned()));
         }
-        // A client port of 0 suggests several nodes on this machine, so the services use a free port too.
+        // If the Kafka listener uses port 0, give the services an ephemeral port too, because several nodes probably run on this machine.
         None | Some(ON) if demand == Demand::Asked && member.listen.port == 0 => {
             plan.set_default(LISTENER, "0")
         }
@@ -60,7 +60,7 @@ pub fn plan(
         secured.configure_services(&mut plan);
     }
     let mut plan = plan.beside(config, demand)?;
-    // The default port stays free for the first node.
+    // Leave the services' default port free for the cluster's first node.
     if let Some(plan) = plan
         .as_mut()
         .filter(|_| arguments.services.is_none() && member.node_id != 1 && demand == Demand::Default)
@@ -72,7 +72,7 @@ pub fn plan(
 
 fn demand(member: &Member, arguments: &StartArguments) -> Demand {
     let is_for_tests = arguments.ephemeral || arguments.with_parent || member.listen.port == 0;
-    // A node that has joined is started later without --join.
+    // Check the node id too, because a node that has joined a cluster is later restarted without `--join`.
     let is_first = arguments.cluster.is_some() || arguments.join.is_none() && member.node_id == 1;
     match arguments.services.as_deref() {
         Some(AUTO) if is_for_tests => Demand::None,

@@ -93,7 +93,7 @@ pub fn run(
 struct PreparedCluster {
     /// The nodes' formatted data directories.
     directories: Vec<PathBuf>,
-    /// The services of the first node.
+    /// The configuration of the services that the first node runs, if any.
     plan: Option<Plan>,
     /// The ports of a new cluster's voters, which must stay reserved until the nodes have bound them.
     _controller_ports: Vec<ReservedPort>,
@@ -129,7 +129,7 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Prepar
     let secured = Secured::of(&directories[0], arguments)?;
     let config = configuration(&directories[0], &members[0], arguments, secured.as_ref())?;
     match super::checks::nodes_are_authorized(&config, directories.len()) {
-        // An existing cluster can have a metadata snapshot with ACLs for its nodes.
+        // Only warn for an existing cluster, whose metadata snapshot may have ACLs that authorize its nodes.
         Err(failure) if !is_new => tracing::warn!("{failure}"),
         checked => checked?,
     }
@@ -173,7 +173,7 @@ fn format(
     let controllers: Vec<_> =
         voters.iter().map(|it| HostPort { host: it.host.clone(), port: it.port }.to_string()).collect();
     let cluster_id = storage::random_uuid()?.to_string();
-    // Without eligible leader replicas, partitions wait for the node that stopped last.
+    // Enable eligible leader replicas for a multi-node cluster, so that partitions need not wait for the node that stopped last.
     let levels = Levels { eligible_leader_replicas: i16::from(directories.len() > 1), ..Levels::DEFAULT };
     for (id, (member, directory)) in (1..).zip(members.iter_mut().zip(directories)) {
         (member.node_id, member.controllers) = (id, controllers.join(","));
@@ -181,13 +181,13 @@ fn format(
             configuration(directory, member, arguments, Secured::of(directory, arguments)?.as_ref())?;
         let own = voters.iter().any(|it| it.node_id == config.node_id).then(|| voters.clone());
         let mut defaults = cluster_level_defaults(directories.len());
-        // Cluster-wide defaults would override the settings from the command line.
+        // Omit the cluster-wide default of each setting given on the command line, because it would override that value.
         defaults.retain(|key, _| !config.is_set(key));
         defaults.extend(secure::new_cluster_settings(&config).filter(|_| arguments.secure));
         member.save(directory)?;
         first_format::with_voters(&config, &cluster_id, own, levels, defaults)?;
     }
-    // A firewall can block the connection to a bound address although the advertised address works.
+    // Ignore a failure to reserve a port: a firewall can block connections to the bound address although the advertised address works.
     Ok(listeners.iter().filter_map(|listener| ReservedPort::of(listener).ok()).collect())
 }
 
@@ -234,7 +234,7 @@ impl Started {
                 self.0.extract_if(.., |node| !matches!(node.child.try_wait(), Ok(None))).filter(|_| !quiet)
             {
                 let (program, directory) = (banner::program(), node.directory.display());
-                // The other nodes keep running if standard output is closed.
+                // Ignore write errors, so that the other nodes keep running if standard output is closed.
                 let _ = writeln!(
                     std::io::stdout(),
                     "A node has ended. `{program} start --data {directory}` starts it again."

@@ -29,7 +29,7 @@ pub struct Health {
     pub version: Option<String>,
     pub cluster_id: String,
     pub roles: String,
-    /// The listeners, if this user runs the node.
+    /// The node's listeners; known only if the current OS user runs the node.
     pub listeners: Vec<String>,
     pub uptime_s: Option<f64>,
     pub quorum: Option<Quorum>,
@@ -88,7 +88,7 @@ impl Health {
         health
     }
 
-    /// Collects the findings of all rows.
+    /// Collects the problems and warnings from every section of the `status` output.
     pub fn judge(&mut self) {
         for row in ROWS {
             let found = (row.findings)(self);
@@ -96,7 +96,7 @@ impl Health {
         }
     }
 
-    /// Merges in the state that the same node reports through the Kafka protocol.
+    /// Merges `other`, the node's health as read through the Kafka protocol, into the health read from its metrics endpoint.
     pub fn compare(&mut self, other: Result<Health, Failure>, bootstrap: &str) {
         match other {
             Ok(other) if other.cluster_id != self.cluster_id => {
@@ -105,7 +105,8 @@ impl Health {
             }
             Ok(other) => {
                 if other.nodes.view.members.len() > 1 {
-                    // Metrics count this node's partitions, and brokers only where it is a controller.
+                    // Prefer the cluster-wide counts from the Kafka protocol: the metrics count only this node's partitions, and count
+                    // brokers only on a controller.
                     self.cluster =
                         Cluster { offline_replicas: self.cluster.offline_replicas, ..other.cluster };
                     self.quorum = other.quorum.or(self.quorum.take());

@@ -133,7 +133,8 @@ impl Broker<'_> {
     /// Adds the integrity reports of the brokers that respond. Returns whether they could be read.
     async fn read_integrity(&self, health: &mut Health, brokers: &[i32]) -> bool {
         let report = match *brokers {
-            // The advertised address may be unreachable from here, as in a container's health check.
+            // Query a single broker without using its advertised address, which may be unreachable from here, as in a container's health
+            // check.
             [id] if health.cluster.brokers == 1 => IntegrityReport::of_sole_broker(&self.admin, id).await,
             _ => IntegrityReport::of(&self.admin, brokers, &[]).await,
         };
@@ -185,7 +186,8 @@ impl Broker<'_> {
         match self.admin.describe_quorum().await {
             Ok((quorum, response)) => {
                 view.add_quorum(&quorum, &response);
-                // An advertised address can be unreachable from here, as in a container's health check, while its broker runs.
+                // Count a broker that fetches the metadata log as running, even if its advertised address is unreachable from here, as in
+                // a container's health check.
                 silent.retain(|id| !fetches_metadata(&quorum, *id));
                 let (leader, epoch) = (quorum.leader_id.into(), quorum.leader_epoch.into());
                 Some(Quorum { leader, epoch, high_watermark: quorum.high_watermark, is_active: true })

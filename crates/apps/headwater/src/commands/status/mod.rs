@@ -130,7 +130,7 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
             return Ok(ExitCode::from(NO_ANSWER));
         }
     };
-    // After the scrapes, so that the services' requests do not count as traffic.
+    // Query the services after the metrics scrapes, so that the services' Kafka requests do not count as traffic.
     health.platform = match find_services(arguments, &health.cluster_id) {
         Ok(sources) => sources.read(arguments.timeout()),
         Err(failure) => Platform { unknown: vec![failure.to_string()], ..Platform::default() },

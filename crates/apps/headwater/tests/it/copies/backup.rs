@@ -1,4 +1,4 @@
-//! A backup is a consistent cut, and an incremental run follows its topics.
+//! Tests that a backup is a consistent snapshot, and that incremental backups track changes to their topics.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,7 +17,8 @@ fn file(user: &User, offset: i64) -> PathBuf {
     topics.next().unwrap().unwrap().path().join(format!("0/{offset:020}.log"))
 }
 
-/// For each number, writes it to the topic `id`, and then commits `ID:NUMBER` to `left` and `right` with the offset after it.
+/// Runs a transactional pipeline until `is_done`: writes a record to the topic `id`, then commits `ID:OFFSET` to `left` and `right`
+/// together with the next input offset.
 fn process(node: Node<'_>, id: &str, is_done: &AtomicBool) {
     node.client(async |runtime, _| {
         let input = Producer::from_properties(runtime, &node.properties(&[]))?;

@@ -1,4 +1,4 @@
-//! Restores keep offsets, and positions from the origin stay valid.
+//! Tests that a restore preserves offsets, so that consumer positions from the source cluster stay valid.
 
 use std::time::Duration;
 
@@ -27,7 +27,8 @@ impl Node<'_> {
         })
     }
 
-    /// Fills `orders` so that each value is its offset: 3 to 9 with gzip, then 12, between an abort and a commit marker.
+    /// Fills `orders` with records whose value is their offset: 3 to 9 with gzip, then an aborted transaction, then 12 in a committed
+    /// transaction.
     pub(super) fn fill_with_gaps(self) {
         self.send("gzip", numbers(0..10).into_iter().map(|value| Record::new("orders", value)));
         self.delete_before("orders", 3);

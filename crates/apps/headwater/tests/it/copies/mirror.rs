@@ -1,4 +1,4 @@
-//! `mirror` reports readiness only on evidence from the target.
+//! Tests that `headwater mirror` reports that consumers can switch only after checking the target cluster.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Child;
@@ -139,7 +139,7 @@ fn a_stopped_group_continues_exactly_after_many_small_transactions() {
         }
         Ok(offsets[75])
     });
-    // The last marker is written after the commit returns.
+    // Wait for the last transaction marker, which is written after the commit returns.
     eventually(|| source.extent("orders"), [0, 300]);
     source.commit("billing", "orders", offset);
     user.ok(UNTIL_READY);

@@ -23,7 +23,7 @@ use crate::membership::User;
 
 const AUTHORIZER: &str = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-/// Tests use only the first partition of each topic.
+/// Partition 0 of a topic, the only partition that these tests use.
 fn partition(topic: &str) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(0) }
 }
@@ -130,13 +130,13 @@ impl<'a> Node<'a> {
         self.client(async |_, admin| admin.describe_topics(&[topic.to_owned()]).await?.remove(0).1).id
     }
 
-    /// Makes a restore translate offsets: the topic is empty, but has had a record.
+    /// Writes and deletes one record, so that the empty topic starts at offset 1 and a restore must translate offsets.
     fn use_first_offset(self, topic: &str) {
         self.fill(topic, 0..1);
         self.delete_before(topic, 1);
     }
 
-    /// Commits as a service does, with the topic id.
+    /// Commits a group's offset together with the topic id, as Headwater's services do.
     fn commit(self, group: &str, topic: &str, offset: i64) {
         self.client(async |_, admin| {
             let topic_id = admin.describe_topics(&[topic.to_owned()]).await?.remove(0).1?.id;
@@ -189,7 +189,7 @@ impl<'a> Node<'a> {
         let bytes = std::fs::read(&path).unwrap();
         let last = headwater_records::batches(&bytes).last().unwrap().unwrap();
         std::fs::write(&path, &bytes[..bytes.len() - last.bytes().len()]).unwrap();
-        // Delete the checkpoints, or the node would detect the loss and not reuse the offsets.
+        // Delete the offset checkpoints. Otherwise the restarted node would detect the removed batch and would not reuse its offsets.
         for name in ["../recovery-point-offset-checkpoint", "../replication-offset-checkpoint"] {
             std::fs::remove_file(path.with_file_name(name)).unwrap();
         }

@@ -1,4 +1,4 @@
-//! A restore selects the right topic, and the platform continues with it.
+//! Tests that `headwater restore` selects the right topic from a backup, and that clients and services work with the restored topic.
 
 use headwater_client::Record;
 use headwater_client::admin::{
@@ -76,7 +76,7 @@ fn a_queue_and_its_dead_letters_are_translated_if_offsets_change() {
     );
 }
 
-/// Returns the output of the restore.
+/// Backs up and restores a share group's topic and its dead-letter topic, and returns the restore command's output.
 fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
@@ -99,7 +99,7 @@ fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     target.ok("redrive dlq.jobs --execute");
     assert_eq!(target.values("jobs"), [numbers(10..30), numbers(10..12)].concat());
     says(&target.ok("kafka-configs --describe --group workers"), &["topic.name=dlq.jobs"]);
-    // The two jobs that were acknowledged last may be delivered again.
+    // Consume three jobs to reach job 12, because the two that were acknowledged last may be delivered again.
     assert!(target.ok(&format!("{work} 3")).lines().any(|job| job == "12"));
     output
 }
@@ -129,7 +129,8 @@ fn a_repeated_restore_does_not_change_a_promoted_topic_or_its_groups() {
     let node = Node::start(&user, 9092, &[AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
     node.fill("orders", 0..10);
     node.commit("billing", "orders", 4);
-    // Without DELETE on the group `headwater-restore`, the restore cannot clean up that group, as if it were killed before that step.
+    // Simulate a restore that is killed before its cleanup: grant only READ on the group `headwater-restore`, so that the restore cannot
+    // delete it.
     node.ok("kafka-acls --add --allow-principal User:* --operation Read --group headwater-restore");
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "headwater-restore");
     node.ok("backup saved");
@@ -195,7 +196,8 @@ fn a_backup_of_format_2_is_restored() {
     let node = Node::start(&user, 9092, &[]);
     node.ok("restore saved --execute");
     assert_eq!(node.values("jobs"), numbers(0..8));
-    // Offset 6 was in an open transaction.
+    // The backup lacks offset 6, which was in an open transaction. The restore must keep that gap, so the group's offset 8 points to the
+    // value 7.
     assert_eq!(node.committed("billing", "jobs").offset, 8);
     assert_eq!(node.values_from("jobs", 8), ["7"]);
     says(&node.ok("kafka-configs --describe --topic jobs"), &["retention.ms=-1"]);

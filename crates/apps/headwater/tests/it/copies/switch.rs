@@ -187,7 +187,7 @@ fn a_copy_that_was_promoted_manually_is_compared_at_the_switch_over() {
     mirror(&user, 0, "--until-ready");
     source.fill("orders", 5..8);
     target.ok("kafka-configs --alter --topic orders --delete-config headwater.copy");
-    // A broker can acknowledge the change before its partition has the setting.
+    // Restart the target broker, because it can acknowledge a topic config change before the partition has applied it.
     user.ok("stop 9093");
     Node::start(&user, 9093, &[]);
     target.fill("orders", 100..105);

@@ -1,4 +1,5 @@
-//! FindCoordinator and transactional batches. This chapter runs late, because Kafka creates internal topics for them.
+//! Compares FindCoordinator and transactional batches with Apache Kafka. These cases run late, because they make Kafka create internal
+//! topics.
 
 use std::time::Duration;
 
@@ -14,7 +15,8 @@ use headwater_records::BatchOptions;
 use super::state::{T0, batch_with, versions};
 use super::target::{MAX_POLLS, Target, body};
 
-/// Kafka creates the internal topics on the first FindCoordinator request, and has no coordinators until they exist.
+/// Repeats FindCoordinator until the group and transaction coordinators are available. Kafka creates their internal topics on the first
+/// such request.
 fn warm_up(target: &mut Target) {
     for key_type in [0, 1] {
         let request =
@@ -56,7 +58,7 @@ fn of_transaction(target: &Target, version: i16, id: Option<&str>, topics: &[&st
 fn transactions(target: &mut Target) {
     let request = of_transaction(target, 9, Some("t"), &["plain"]);
     for _ in 0..MAX_POLLS {
-        // Kafka's coordinator may still be loading its partition.
+        // Retry while Kafka's transaction coordinator is still loading its partition.
         let answer: ProduceResponse = target.call(ApiKey::Produce, 9, &request);
         if answer.responses[0].partition_responses[0].error_code != ErrorCode::NotEnoughReplicas.code() {
             break;

@@ -191,7 +191,7 @@ fn of_share_groups(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result
     read(reader, version)
 }
 
-/// Records as the offsets and checksums of their batches.
+/// Decodes a ShareFetch response into lines for comparison. Each record batch is shown as its base offset and checksum.
 fn share_fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
     let mut message = m::share_fetch_response::ShareFetchResponse::decode(reader, version)
         .map_err(|error| error.to_string())?;
@@ -314,7 +314,7 @@ fn fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, Str
     Ok(lines)
 }
 
-/// Kafka returns the entries in the order of a hash map.
+/// Converts a DescribeClientQuotas response to lines sorted by entity, because Kafka returns the entries in hash map order.
 fn client_quotas_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
     let mut message =
         m::describe_client_quotas_response::DescribeClientQuotasResponse::decode(reader, version)

@@ -132,7 +132,7 @@ fn features(target: &mut Target) {
             }
         }
     }
-    // UpdateFeatures ignores the timeout.
+    // Send a timeout of zero, which UpdateFeatures must ignore.
     let request = UpdateFeaturesRequest { timeout_ms: 0, ..UpdateFeaturesRequest::default() };
     target.ask_raw("features: in no time", ApiKey::UpdateFeatures, 2, &body(&request, 2));
 }

@@ -2,7 +2,7 @@
 
 /// Changes sent with `validate_only`. Most are rejected.
 pub const REFUSED: &[&str] = &[
-    // Topics: setting names and values.
+    // Cases that test the validation of topic setting names and values.
     "topic:configured",
     "topic:configured retention.ms=x",
     "topic:configured retention.ms=",
@@ -69,7 +69,7 @@ pub const REFUSED: &[&str] = &[
     "topic:configured remote.log.delete.on.disable=true",
     "topic:configured local.retention.ms=1000000000000",
     "topic:configured local.retention.bytes=-3",
-    // Brokers: resource names and setting names.
+    // Cases that test the validation of broker resource names and broker setting names.
     "broker:1",
     "broker:",
     "broker:7 log.retention.ms=1",
@@ -179,7 +179,7 @@ pub const REFUSED: &[&str] = &[
     "broker:1 transaction.partition.verification.enable=false",
     "broker:1 sasl.enabled.mechanisms=PLAIN",
     "broker:1 sasl.jaas.config=x",
-    // Changes that this build does not support.
+    // Dynamic broker configuration changes that Headwater does not support.
     "broker:1 listener.name.plaintext.ssl.keystore.location=3",
     "broker: listener.name.plaintext.max.connections=3",
     // Broker loggers.
@@ -198,7 +198,7 @@ pub const REFUSED: &[&str] = &[
     "loggers:x root=INFO",
     "loggers:1 root=INFO root=WARN",
     "loggers:1 root=null",
-    // Other resource types.
+    // Cases for the remaining resource types: invalid type codes and client metrics.
     "0:x root=INFO",
     "1:x root=INFO",
     "99:x",

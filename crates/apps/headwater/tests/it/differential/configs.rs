@@ -216,7 +216,7 @@ fn lists(target: &mut Target) {
     }
 }
 
-/// Resets all settings, because later chapters run against the same nodes.
+/// Resets all changed settings, because later test cases run against the same nodes.
 fn clean_up(target: &mut Target) {
     let all = replacement("topic:configured; broker:; broker:1; metrics:m; group:g", false);
     target.ask_raw("nothing is set", ApiKey::AlterConfigs, 2, &body(&all, 2));

@@ -42,7 +42,7 @@ pub fn alive(group: &str, member: &str, member_epoch: i32) -> Request {
     }
 }
 
-/// Like [`alive`], with these owned partitions.
+/// A heartbeat like [`alive`] that also reports the member's owned partitions.
 pub fn owning(target: &Target, group: &str, member: &str, epoch: i32, owned: &[(&str, &[i32])]) -> Request {
     let topic = |(name, partitions): &(&str, &[i32])| TopicPartitions {
         topic_id: target.topic_id(name),

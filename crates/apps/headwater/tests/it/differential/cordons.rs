@@ -227,8 +227,8 @@ fn same_cordons_as_the_reference() {
 #[test]
 fn same_cordons_of_the_file_as_the_reference() {
     compare("~/a", |steps| {
-        // Kafka's log manager applies static cordons only after the first dynamic change of any setting; until then only its controller
-        // does. Headwater applies them from the start.
+        // Change an unrelated setting first. Kafka's log manager applies `cordoned.log.dirs` from the configuration file only after a
+        // dynamic change (until then only its controller does), whereas Headwater applies it at startup.
         let any = alteration("broker: message.max.bytes=1000001", false);
         let _: m::incremental_alter_configs_response::IncrementalAlterConfigsResponse =
             steps.target.call(ApiKey::IncrementalAlterConfigs, 1, &any);
@@ -237,7 +237,7 @@ fn same_cordons_of_the_file_as_the_reference() {
         steps.alter("set=~/a,~/b", false);
         steps.settle(2);
         steps.placed("two", 2);
-        // A request sent directly to the controller may only remove entries.
+        // A config change sent directly to the controller may only remove entries from `cordoned.log.dirs`.
         let broker = steps.target.address();
         let described: DescribeQuorumResponse = steps.target.call(ApiKey::DescribeQuorum, 2, &quorum());
         let listener = &described.nodes[0].listeners[0];

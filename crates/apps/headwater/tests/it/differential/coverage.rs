@@ -18,7 +18,7 @@ const ELSEWHERE: &[(ApiKey, &str)] = &[
     (ApiKey::DeleteGroups, "groups"),
     (ApiKey::OffsetDelete, "groups"),
     (ApiKey::UnregisterController, "levels"),
-    // The request would leave a nonexistent controller registered.
+    // ControllerRegistration is not sent by this test, because it would leave a nonexistent controller registered.
     (ApiKey::ControllerRegistration, "the scripts of `core/controller`"),
 ];
 

@@ -57,7 +57,7 @@ struct Level {
 }
 
 impl Level {
-    /// The name of an element: its index in an array, nothing in `Some(…)`.
+    /// The path segment for the next nested value: its index inside an array, or an empty string inside `Some(…)`.
     fn next(&mut self) -> String {
         self.count += 1;
         if self.array { (self.count - 1).to_string() } else { String::new() }

@@ -14,7 +14,7 @@ use headwater_protocol::messages::offset_fetch_request::{
 use super::state::versions;
 use super::target::{Target, body};
 
-/// A topic of the shared state, and one that does not exist.
+/// The name of an existing topic that the differential tests share.
 const KNOWN: &str = "plain";
 const UNKNOWN: &str = "not-there";
 

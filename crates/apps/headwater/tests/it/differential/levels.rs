@@ -24,7 +24,7 @@ const UPGRADE: i8 = 1;
 const DOWNGRADE: i8 = 2;
 const TOPIC_AUTHORIZATION_FAILED: i16 = 29;
 
-/// The client is 127.0.0.1. The last range is valid and does not have that address.
+/// Valid and invalid CIDR host patterns for ACL tests. The last one is valid, but excludes the test client's address, 127.0.0.1.
 const HOSTS: &[&str] = &[
     "127.0.0.0/8",
     "127.0.0.1/32",

@@ -1,6 +1,6 @@
 //! Log APIs: DeleteRecords, DescribeLogDirs, AlterReplicaLogDirs, DescribeProducers.
 //!
-//! This chapter runs after those whose offsets it would change.
+//! These tests change log offsets, so they run after the tests that depend on those offsets.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::alter_replica_log_dirs_request::{

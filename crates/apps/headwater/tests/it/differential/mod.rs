@@ -98,7 +98,7 @@ const MIN_PAIRS: usize = 3_000;
 /// The non-default settings of both nodes.
 const OVERRIDES: &[&str] = &[
     "log.retention.ms=-1",
-    // The default of `headwater start`.
+    // Give both nodes the leader imbalance check interval that `headwater start` uses by default.
     "leader.imbalance.check.interval.seconds=5",
     "num.partitions=1",
     "max.request.partition.size.limit=8",

@@ -94,7 +94,7 @@ fn more_partitions(target: &mut Target) {
             let bytes = body(&more(topics, *validate_only, 30_000), version);
             target.ask_raw(what, ApiKey::CreatePartitions, version, &bytes);
         }
-        // The timeout expires before the controller handles the request.
+        // With a timeout of zero or less, CreatePartitions expires before the controller handles it.
         for timeout_ms in [0, -1] {
             let bytes = body(&more(&[(own, 99, None), ("nowhere", 2, None)], false, timeout_ms), version);
             target.ask_raw(&format!("in {timeout_ms} ms"), ApiKey::CreatePartitions, version, &bytes);

@@ -20,7 +20,7 @@ pub fn chapter(target: &mut Target) {
     }
     silent(target);
     many(target);
-    // Kafka never responds to these requests, so each costs a timeout.
+    // Use the short timeout, because Kafka never responds to the following produce requests.
     target.expect_answers(false);
     for (version, acks) in [(3, -1), (9, 1), (13, -1)] {
         let bytes = produce(target, version, "plain", acks, &[(2, Records::Null)]);

@@ -53,7 +53,7 @@ impl ReferenceNode {
 impl Drop for ReferenceNode {
     fn drop(&mut self) {
         let Ok(pid) = std::fs::read_to_string(self.folder.path().join("pid")) else { return };
-        // The data directory is deleted anyway, so no clean shutdown is needed.
+        // Kill Kafka without a clean shutdown, because its data directory is deleted anyway.
         let _ = Command::new("kill").args(["-KILL", pid.trim()]).status();
     }
 }

@@ -58,7 +58,7 @@ pub fn chapter(target: &mut Target) {
     change_of_naming(target);
 }
 
-/// A session from its beginning to its end.
+/// Runs a fetch session through its whole life cycle.
 fn course(target: &mut Target, version: i16) {
     let mut session = Session { target, version, id: 0 };
     let (first, second) = (want("data", 0, 12), want("data", 1, 99));

@@ -1,4 +1,4 @@
-//! The share coordinator's APIs, as brokers call them: merged ranges, and the two epochs that fence.
+//! Tests the share coordinator's inter-broker APIs: merging of offset ranges, and fencing by state epoch and leader epoch.
 
 use headwater_base::Uuid;
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;

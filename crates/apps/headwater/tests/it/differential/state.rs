@@ -23,7 +23,8 @@ const TOPICS: &[Topic] = &[
     ("empty", 2, &[]),
     ("data", 2, &[]),
     ("bad", 1, &[]),
-    // Topics for batches that only Kafka accepts, and for duplicate entries in a request. Their offsets are compared nowhere else.
+    // Use separate topics for batches that Kafka accepts but Headwater rejects, and for requests with duplicate entries, so that
+    // differing offsets affect no other comparison.
     ("odd", 1, &[]),
     ("odd-to-gzip", 1, &[("compression.type", "gzip")]),
     ("odd-to-none", 1, &[("compression.type", "uncompressed")]),
@@ -123,13 +124,13 @@ pub fn prepare(target: &mut Target) {
     target.ask::<CreateTopicsResponse>("topics", ApiKey::CreateTopics, 6, &request);
     let names: Vec<&str> = TOPICS.iter().map(|(name, ..)| *name).collect();
     target.learn_topics(&names);
-    // data-0: five batches of three, one in each codec; offsets 0–14, times T0, T0+10s, …
+    // Fill data-0 with five batches of three records, one batch per codec: offsets 0–14, timestamps T0, T0+10s, …
     for (i, codec) in
         [Codec::None, Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd].into_iter().enumerate()
     {
         append(target, "data", 0, compressed(codec, T0 + i as i64 * 10_000, &["one", "two", "three"]));
     }
-    // data-1: a decreasing timestamp, and a record without a timestamp.
+    // Give partition `data-1` out-of-order timestamps and a record without a timestamp.
     append(target, "data", 1, batch(T0 + 100_000, &["late"]));
     append(target, "data", 1, batch(T0, &["early", "early too"]));
     append(target, "data", 1, batch(-1, &["timeless"]));

@@ -167,7 +167,8 @@ fn not_ready(target: &mut Target) {
 fn first_member(target: &mut Target) {
     beat(target, "an internal topic is missing", &joining(GROUP, "a"));
     target.learn_topics(&[CHANGELOG]);
-    // The reference's coordinator learns of the topic a moment after its metadata cache.
+    // Repeat the heartbeat until the epoch changes: Kafka's group coordinator sees the new changelog topic slightly later than its
+    // metadata cache does.
     while target.call::<Response>(ApiKey::StreamsGroupHeartbeat, 0, &owning("a", 2, &[])).member_epoch == 2 {
         std::thread::sleep(Duration::from_millis(100));
     }

@@ -22,13 +22,13 @@ use super::flatten::by_identity;
 /// The response timeout, long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// The limit for polls that are 10 ms apart. Together they wait at least a minute.
+/// The maximum number of attempts when a test polls for a condition. They are 10 ms apart, so the test waits at least a minute.
 pub const MAX_POLLS: usize = 6_000;
 
 /// The timeout for requests to which Kafka is not expected to respond.
 const SHORT_PATIENCE: Duration = Duration::from_secs(2);
 
-/// Later timestamps come from the broker's clock, because the corpus's records are dated 2023.
+/// Timestamps after this time come from the broker's clock and are masked. The test records are dated 2023.
 const CLOCK_FROM_MS: i64 = 1_750_000_000_000;
 
 pub struct Target {
@@ -258,7 +258,7 @@ impl Target {
         match self.decoded(key, version, frame) {
             Ok(lines) => {
                 let lines = lines.into_iter().map(|line| self.masked(&line)).collect();
-                // The order is significant in a paginated response.
+                // Keep the array order of DescribeTopicPartitions, because it is significant in a paginated response.
                 if key == ApiKey::DescribeTopicPartitions { lines } else { by_identity(lines) }
             }
             Err(why) => vec![format!("not readable: {why}")],
@@ -301,7 +301,7 @@ impl Target {
             ("port", Some(_)) if path.contains("listeners") => "<a controller's port>",
             ("port", Some(port)) if port == i64::from(self.address.port()) => "<its port>",
             ("session_id", Some(id)) if id > 0 => "<a session>",
-            // Mask only broker-assigned producer ids; those of the corpus start at 5000.
+            // Mask only broker-assigned producer ids; the fixed ids in the test requests start at 5000.
             ("producer_id", Some(id)) if (0..1000).contains(&id) => "<a producer>",
             ("finalized_features_epoch", Some(epoch)) if epoch >= 0 => "<an offset>",
             ("topic_id", _) if !value.starts_with('<') && value != Uuid::ZERO.to_string() => "<an id>",

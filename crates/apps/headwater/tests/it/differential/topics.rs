@@ -170,7 +170,7 @@ fn auto_creation(target: &mut Target) {
         let request =
             MetadataRequest { topics: Some(vec![topic(&name), topic("plain")]), ..Default::default() };
         target.ask_raw("created by being asked for", ApiKey::Metadata, version, &body(&request, version));
-        // Kafka creates the topic asynchronously.
+        // Wait for the auto-created topic, because Kafka creates it asynchronously.
         target.learn_topics(&[&*name]);
         target.ask_raw("asked for again", ApiKey::Metadata, version, &body(&request, version));
     }

@@ -35,7 +35,7 @@ enum State {
     Unknown,
     Empty,
     Ongoing,
-    /// Ended with this version of EndTxn.
+    /// The transaction was committed or aborted with an EndTxn request of this version.
     Ended {
         committed: bool,
         version: i16,
@@ -52,7 +52,8 @@ const STATES: &[(&str, State)] = &[
     ("aborted in the second protocol", State::Ended { committed: false, version: 5 }),
 ];
 
-/// The senders: a name, the epoch delta, and whether the producer id belongs to the transactional id.
+/// The producer identities to test: a label, the difference from the current producer epoch, and whether the producer id belongs to the
+/// transactional id.
 const PRODUCERS: &[(&str, i16, bool)] =
     &[("its producer", 0, true), ("an older one", -1, true), ("a newer one", 1, true), ("another", 0, false)];
 
@@ -76,7 +77,7 @@ impl Producer {
         for _ in 0..2 {
             let request = InitProducerIdRequest { transaction_timeout_ms: 60_000, ..producer.init(false) };
             let mut answer: InitProducerIdResponse = target.call(ApiKey::InitProducerId, 4, &request);
-            // Kafka's coordinator may still be loading its partition.
+            // Retry while Kafka's transaction coordinator is still loading its partition.
             while answer.error_code == ErrorCode::CoordinatorLoadInProgress.code() {
                 std::thread::sleep(Duration::from_millis(10));
                 answer = target.call(ApiKey::InitProducerId, 4, &request);
@@ -193,7 +194,7 @@ impl Producer {
 /// The name of the verify-only case, which only brokers send.
 const VERIFY: &str = "verify partitions";
 
-/// Sends each version of a request in all states, from all producers.
+/// Sends each version of a request in every transaction state, with every tested combination of producer id and epoch.
 fn ask_all<M: Message>(target: &mut Target, what: &str, key: ApiKey, message: impl Fn(&Producer, i16) -> M) {
     for version in versions::<M>() {
         if what == VERIFY && version < 4 {

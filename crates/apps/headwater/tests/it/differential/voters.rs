@@ -17,7 +17,8 @@ fn ask<R: Request>(target: &mut Target, name: &str, request: &R) {
         .ask_each(&format!("{:?} {name}", R::API), R::API, versions::<R>(), |version| body(request, version));
 }
 
-/// Sends all cases to the controller listener. `epoch` is the leader's epoch.
+/// Sends quorum requests with a wrong cluster id, topic, leader id or epoch to the controller listener. `epoch` is the current leader
+/// epoch.
 pub(super) fn ask_all(target: &mut Target, epoch: i32) {
     let cases = [
         ("of another cluster", Some("another"), METADATA_TOPIC, STRANGER, epoch),

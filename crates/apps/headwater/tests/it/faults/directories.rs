@@ -18,7 +18,8 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     let (b, away) = (it.folder.path().join("b"), it.folder.path().join("away"));
     std::fs::rename(&b, &away).unwrap();
-    // Open files still work, but the next checkpoint fails because the directory is missing.
+    // This write may still succeed through the open files. The next checkpoint fails because the log directory is gone, which takes it
+    // offline.
     let _ = produce(&mut client, in_b, "second");
     wait_until("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_a, "goes on"), 0);

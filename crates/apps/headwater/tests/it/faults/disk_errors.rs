@@ -49,7 +49,7 @@ fn d4_a_failed_sync_is_never_repeated_and_takes_its_directory_offline() {
         assert_eq!(produce(&mut client, in_a, value), 0);
     }
     let file = format!("/b/t-{in_b}/");
-    // The sync fails only once: after that the kernel reports the data as written.
+    // Inject a single fsync failure, because after one failure the kernel reports the data as written.
     it.shim.fail(&[("sync", EIO, 1, &file)]);
     assert_eq!(produce(&mut client, in_b, "third"), STORAGE_ERROR, "not acknowledged");
     b_is_offline(&it, "a sync failed");
@@ -106,7 +106,8 @@ fn d5_a_failed_read_takes_the_directory_offline() {
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     it.shim.fail(&[("read", EIO, 0, &format!("/b/t-{in_b}/"))]);
-    // Linux's calls read the page cache without `pread`. The portable ones use it for every read, so they get the error at once.
+    // The Linux I/O backend reads cached pages without `pread`, and so avoids the injected error. The portable backend uses `pread` for
+    // every read, and fails at once.
     let is_portable = std::env::var_os("HEADWATER_TEST_PORTABLE").is_some();
     assert_eq!(client.fetch("t", in_b, 0).error_code, if is_portable { STORAGE_ERROR } else { 0 });
     let disk = RealDisk::open(&it.folder.path().join(format!("b/t-{in_b}"))).unwrap();
@@ -130,7 +131,7 @@ fn d4_a_failed_directory_sync_is_handled_like_a_failed_file_sync() {
     let it = TwoDirectories::start();
     let in_b = it.partitions[1];
     let mut client = it.node.client();
-    // The first record's sync also syncs the partition directory.
+    // Inject fsync errors for the partition directory, which is synced together with the first record.
     let folder = format!("b/t-{in_b}");
     it.shim.fail(&[("sync", EIO, 2, &folder)]);
     assert_eq!(produce(&mut client, in_b, "first"), STORAGE_ERROR);
@@ -161,7 +162,7 @@ fn e5_a_sync_that_finds_no_descriptor_is_made_later() {
     let it = TwoDirectories::start();
     let in_b = it.partitions[1];
     let mut client = it.node.client();
-    // The first record's sync opens the new partition directory and its parent.
+    // Make opening the new partition directory fail with EMFILE; the first record's sync opens that directory and its parent.
     it.shim.fail(&[("open", EMFILE, 5, &format!("/b/t-{in_b}$"))]);
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     let tried = it.shim.record().iter().filter(|line| line.starts_with("failed open")).count();

@@ -1,4 +1,4 @@
-//! Case D6 on the running node: file systems that are really full, or really read-only.
+//! Tests a running node on a real file system that is full or read-only (failure case D6).
 //!
 //! The node gets a small in-memory file system in its own mount namespace, so that nothing is left over. If the system does not allow
 //! that, the tests print a notice and are skipped.
@@ -45,7 +45,7 @@ impl OnSmallDisk {
         Some(OnSmallDisk { folder, node })
     }
 
-    /// The file system as the node sees it.
+    /// The path of `name` on the small test disk, reached through the node's mount namespace.
     fn inside(&self, name: &str) -> PathBuf {
         let disk = self.folder.path().join("disk");
         Path::new(&format!("/proc/{}/root", self.node.pid())).join(disk.strip_prefix("/").unwrap()).join(name)
@@ -188,7 +188,8 @@ fn doctor_predicts_a_full_disk_and_its_command_prevents_it() {
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     assert_eq!(doctor(), "No findings.\n");
-    // 3 MB in the first hour are 72 MB a day, which fill the free 260 MB before the retention of seven days applies.
+    // Write 3 MB. Averaged over the first hour, that is 72 MB a day, which would fill the free 260 MB before the seven-day retention
+    // deletes anything.
     for _ in 0..60 {
         assert_eq!(client.produce_one("t", batch(&[&"x".repeat(50_000)])).error_code, 0);
     }

@@ -24,7 +24,7 @@ struct TwoDirectories {
     folder: TestDir,
     shim: Shim,
     node: Node,
-    /// The partition of `t` in `a`, and the one in `b`.
+    /// Two partitions of the test topic `t`: one in log directory `a`, and one in log directory `b`.
     partitions: [i32; 2],
 }
 
@@ -42,7 +42,8 @@ impl TwoDirectories {
     fn start_with(start: impl Fn(&TestDir, &Shim) -> Node) -> TwoDirectories {
         let folder = TestDir::new();
         let shim = Shim::new(&folder);
-        // A first startup is followed by a checkpoint, which syncs and closes the logs' files. One after a clean shutdown is not.
+        // Start and stop the node once: a first startup is followed by a checkpoint that syncs and closes the log files, but a startup
+        // after a clean shutdown is not.
         start(&folder, &shim).stop();
         let node = start(&folder, &shim);
         node.client().create_topic("t", 2, &[]);

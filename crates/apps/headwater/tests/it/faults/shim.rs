@@ -26,7 +26,7 @@ fn compile(folder: &TestDir) -> PathBuf {
     path
 }
 
-/// The faults of one node.
+/// The fault-injection library for one test node, with its rules file and its log of injected faults.
 pub struct Shim {
     library: PathBuf,
     rules: PathBuf,

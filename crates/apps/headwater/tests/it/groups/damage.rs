@@ -11,9 +11,9 @@ use headwater_protocol::messages::list_groups_response::ListGroupsResponse;
 use super::member::Member;
 use crate::node::{Node, TestDir, log_of};
 
-/// The partition of group `g`: 103 modulo 50.
+/// The first segment of the `__consumer_offsets` partition of group `g` (hash code 103 modulo 50).
 const LOG: &str = "data/__consumer_offsets-3/00000000000000000000.log";
-/// A group in another partition.
+/// The id of a group whose `__consumer_offsets` partition is not the one that the test damages.
 const OTHER: &str = "h";
 
 const PARTITIONS: i32 = 100;
@@ -33,11 +33,11 @@ fn starts(bytes: &[u8]) -> Vec<usize> {
     found
 }
 
-/// The coordinator must not serve the offsets from before the damage, which would silently revert commits. Other groups keep working,
-/// and the group continues when an operator accepts the loss.
+/// Corrupts a `__consumer_offsets` partition and checks that the coordinator does not serve the offsets from before the damage, which
+/// would silently revert commits. Other groups must keep working, and the affected group must resume once an operator accepts the loss.
 fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
     let folder = TestDir::new();
-    // Old segments are not checked at startup.
+    // Use small segments, so that the corruption is in an old segment, which is not checked at startup.
     let node = Node::start_with(&folder, &["offsets.topic.segment.bytes=1048576"]);
     node.client().create_topic("t", PARTITIONS, &[]);
     let (mut member, mut other) = (Member::new(&node, "g"), Member::new(&node, OTHER));

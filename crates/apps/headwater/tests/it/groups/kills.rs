@@ -29,7 +29,7 @@ fn t3_killed_in_the_middle_of_commits() {
     let mut next = 1;
     for round in 0..6 {
         let mut acknowledged = next - 1;
-        // Many commits are in flight, and only some have a response when the node is killed.
+        // Pipeline many offset commits, and kill the node after reading only some of the responses.
         for offset in next..next + 60 {
             let request = member.commit_request(PARTITIONS, offset, "");
             member.client.send(ApiKey::OffsetCommit, 9, &request);

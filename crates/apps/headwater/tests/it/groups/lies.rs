@@ -10,7 +10,7 @@ fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
-    // Truncated, with lengths beyond the end, with negative versions and lengths, and nothing at all.
+    // Malformed member metadata: empty, truncated, with lengths beyond the end, and with negative versions and lengths.
     let lies: [&[u8]; 7] = [
         b"",
         b"\0",

@@ -18,7 +18,8 @@ fn t9_many_groups_of_one_client_take_little_memory_each() {
     node.client().create_topic("t", 1, &[]);
     let mut member = Member::new(&node, "g");
     member.generation = -1;
-    // These groups cover all partitions of the offsets topic. Wait until each is loaded.
+    // Look up the coordinators of enough groups to cover all partitions of `__consumer_offsets`, so that all are loaded before memory is
+    // measured.
     let mut client = node.client();
     for number in 0..500 {
         super::member::find(&mut client, &format!("group-{number}"));

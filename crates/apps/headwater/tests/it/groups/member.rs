@@ -80,7 +80,7 @@ impl Member {
         Member { instance: Some(instance.to_owned()), ..Member::new(node, group) }
     }
 
-    /// The same member over another node, or another connection.
+    /// Reconnects this group member to `node`, keeping its membership.
     pub fn reconnected(self, node: &Node) -> Member {
         let mut client = node.client();
         find(&mut client, &self.group);

@@ -68,7 +68,7 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
     assert_eq!(older.commit(1, 1, ""), ErrorCode::None);
     let mut newer = Member::with_instance(&node, "g", "i");
     let joined = newer.join();
-    // The generation and the assignment are unchanged.
+    // The replacing static member keeps the generation and the assignment.
     assert_eq!((joined.error_code, joined.generation_id), (0, older.generation));
     assert!(joined.skip_assignment);
     assert_eq!(newer.sync(&[]), (ErrorCode::None, b"all".to_vec()));

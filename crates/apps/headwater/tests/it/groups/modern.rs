@@ -125,13 +125,13 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
     assert_eq!(one.commit(old, kept, 4), ErrorCode::None);
     assert_eq!(one.commit(old, moved, 3), ErrorCode::StaleMemberEpoch);
     assert_eq!(one.commit(epoch, kept, 5), ErrorCode::None);
-    // The other member's session expires, and its partitions move to the first.
+    // Let the second member's session expire, so that the remaining member gets all four partitions.
     until("all partitions again", &mut [&mut one], |members| members[0].partitions() == 4);
     let epoch = other.epoch;
     assert_eq!(other.commit(epoch, moved, 1), ErrorCode::UnknownMemberId);
     assert_eq!(other.heartbeat(), ErrorCode::UnknownMemberId);
     assert_eq!(offsets(&mut one.client, "g"), [(kept, 5)]);
-    // The expired member rejoins, and gets partitions only after the first has revoked them.
+    // The expired member rejoins, and gets partitions only after the member that stayed in the group has revoked them.
     (other.epoch, other.owned) = (0, Vec::new());
     until("half of them each, again", &mut [&mut one, &mut other], |members| {
         members.iter().all(|member| member.partitions() == 2)
@@ -149,15 +149,15 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
     // The longest string that the protocol allows.
     let long = "a".repeat(i16::MAX as usize);
     let lies = [
-        // Exponential for an engine that backtracks.
+        // Regular expressions that take exponential time in a backtracking engine.
         "(a+)+$".to_owned(),
         "(a|aa)+$".to_owned(),
         "(.*a){20}b".to_owned(),
-        // Expensive to compile.
+        // Regular expressions that are expensive to compile.
         "((a{0,100}){0,100}){0,100}".to_owned(),
         format!("{}{}", "(".repeat(15_000), ")".repeat(15_000)),
         long,
-        // Invalid expressions.
+        // Invalid regular expressions.
         "(".to_owned(),
         "[".to_owned(),
         "(?=a)b".to_owned(),

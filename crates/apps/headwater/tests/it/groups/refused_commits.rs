@@ -5,7 +5,7 @@ use headwater_base::ErrorCode;
 use super::member::Member;
 use crate::node::{Node, TestDir, log_of};
 
-/// The coordinator's batch exceeds the log's size limit.
+/// If a request's coordinator records exceed the log's batch size limit, only that request fails.
 #[test]
 fn records_that_are_too_large_are_refused_alone() {
     let folder = TestDir::new();
@@ -26,7 +26,7 @@ fn records_that_are_too_large_are_refused_alone() {
     assert_eq!(member.heartbeat(), ErrorCode::None);
     assert_eq!(member.sync(&[(&one, b"a"), (&other, b"b")]), (ErrorCode::None, b"a".to_vec()));
     assert_eq!(waits.synced(), (ErrorCode::None, b"b".to_vec()));
-    // 300 offsets with 4 KiB of metadata each.
+    // A commit of 300 offsets with 4 KiB of metadata each exceeds the batch size limit.
     assert_eq!(member.commit(300, 1, &"m".repeat(4_096)), ErrorCode::UnknownServerError);
     assert_eq!(member.offsets(), []);
     assert_eq!(member.commit(300, 1, &"m".repeat(100)), ErrorCode::None);

@@ -84,7 +84,7 @@ fn groups_and_evictions_are_counted() {
     assert!(seen.get(&format!("{metrics}_event_processing_time_ms_count"), &[]) >= 3.0);
     assert_eq!(seen.get("headwater_group_evictions_total", &[("limit", "session")]), 0.0);
 
-    // The offset that is committed is 3: two of five records are left.
+    // The committed offset is 3, so the lag is two of the five records.
     let lag = |name: &str| {
         let labels = [("consumergroup", "modern"), ("topic", "t"), ("partition", "0")];
         scrape(address).get(&format!("kafka_consumergroup_{name}"), &labels)
@@ -102,7 +102,7 @@ fn groups_and_evictions_are_counted() {
         std::thread::sleep(Duration::from_millis(100));
     }
     assert_eq!(beat(&mut client, joined.member_epoch).error_code, 25, "the member is unknown");
-    // The log line has the measured time, not only the timeout.
+    // The eviction log line must have the measured time, not only the configured timeout.
     let log = log_of(&folder);
     let line = log.lines().find(|line| line.contains("event=\"evicted\"")).expect("an eviction is logged");
     let number = |after: &str| -> u64 {

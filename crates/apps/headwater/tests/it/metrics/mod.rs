@@ -173,7 +173,7 @@ fn slow_clients_do_not_affect_others() {
         .filter(|stream| {
             let mut stream: &TcpStream = stream;
             let mut answer = String::new();
-            // A connection over the limit may be reset.
+            // Tolerate read errors, because a connection over the limit may be reset.
             stream.read_to_string(&mut answer).is_ok() && answer.starts_with("HTTP/1.1 408")
         })
         .count();
@@ -219,7 +219,7 @@ fn an_address_that_is_taken() {
     assert!(output.status.code() == Some(1) && said.contains("--allow-public"), "{said}");
 
     let node = Node::start_with(&folder, &["headwater.metrics.listener=off"]);
-    // Stop the node first, because it logs the line shortly after it is ready.
+    // Stop the node before reading its log, because the `metrics="off"` line is written shortly after the node reports readiness.
     node.stop();
     assert!(log_of(&folder).contains("metrics=\"off\""), "{}", log_of(&folder));
 }

@@ -6,7 +6,8 @@ use std::path::Path;
 use super::http;
 use crate::node::{Node, TestDir};
 
-/// The services have an endpoint of their own; `conformance/scenarios/packages` evaluates the queries on both.
+/// The name prefixes of the services' metrics, which have their own endpoint. `conformance/scenarios/packages` evaluates the queries on
+/// both endpoints.
 const OF_SERVICES: [&str; 4] =
     ["headwater_services_", "headwater_connect_", "headwater_sql_", "headwater_registry_"];
 

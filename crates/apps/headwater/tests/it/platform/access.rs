@@ -52,7 +52,7 @@ fn table() -> Vec<(String, [bool; 3])> {
         ("GET /registry/subjects/orders-value/versions", WITH_ACLS),
         ("GET /registry/subjects => orders-com.acme.Order", WITH_ACLS),
         ("GET /registry/subjects/hr-value/versions", WILDCARD),
-        // `orders-key` references this version, whose id is 1.
+        // Version 1 of `hr-value` (schema id 1) is readable with access to `orders`, because `orders-key` references it.
         ("GET /registry/subjects/hr-value/versions/1", WITH_ACLS),
         ("GET /registry/schemas/ids/1", WITH_ACLS),
         ("GET /registry/subjects/hr-key/versions/1", WILDCARD),
@@ -128,7 +128,7 @@ fn each_action_needs_its_acl() {
 
     let mut mismatches = Vec::new();
     for (row, allowed) in table() {
-        // The user with the fewest rights comes first, while the object is unchanged.
+        // Try the least privileged user first, before an allowed action modifies the resource.
         for (user, expected) in USERS.into_iter().zip(allowed).rev() {
             let (outcome, output) = attempt(&platform, user, &row);
             if outcome != Some(expected) {
@@ -205,7 +205,7 @@ fn a_topic_is_validated_against_one_context() {
     platform.expect(200, "admin", &register("orders-value", INT));
     platform.expect(200, "admin", &register(":.eu:refunds-value", INT));
     platform.expect(200, "producer", &register(":.eu:orders-value", BYTES));
-    // In both contexts, id 1 is an int. Id 2 of `.eu` takes any bytes.
+    // In both schema contexts, schema id 1 is an int. Schema id 2 of the context `.eu` accepts any bytes.
     for (topic, record, expected) in
         [("orders", [1, 2], ""), ("refunds", [1, 2], ""), ("orders", [2, 0], "schema 2 is not")]
     {

@@ -87,7 +87,7 @@ fn topics_groups_and_subjects_are_configured_and_deleted() {
 #[test]
 fn an_import_warns_if_a_schema_id_means_another_schema_in_its_topic() {
     let platform = Platform::start("--topic refunds --topic copy");
-    // Ids count from 1 in each context.
+    // Both schemas get id 1, because each schema context assigns ids from 1.
     platform.expect(200, "admin", &register("stock-value", "\"long\""));
     platform.expect(200, "admin", &register(":.eu:refunds-value", "\"int\""));
     platform.ok_with("produce refunds --schema :.eu:refunds-value", "7\n8\n");

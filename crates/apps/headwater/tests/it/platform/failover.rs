@@ -32,7 +32,7 @@ fn queries_and_connectors_continue_without_the_first_node() {
     let first = nodes.iter().find(|node| node.to_string().contains("node-1")).unwrap();
     signal("-KILL", first["pid"].as_u64().unwrap() as u32);
     wait_until("the node is gone", || !platform.ok("list").contains("node-1"));
-    // No request has reached the other nodes' services.
+    // The surviving nodes' services must take over although they have never received a request.
     passes_through(1002);
 
     fs::write(platform.home.path("b.avsc"), "\"long\"").unwrap();

@@ -23,7 +23,7 @@ use crate::living::Home;
 /// The password of all users but `admin`.
 const PASSWORD: &str = "s3cret";
 
-/// The nodes stop when it is dropped.
+/// Secured test nodes with all services. The nodes stop on drop.
 struct Platform {
     home: Home,
     /// The data directory, the broker and the services of the first node.
@@ -63,7 +63,7 @@ impl Platform {
         }
         command.current_dir(self.home.path("")).stdin(Stdio::piped());
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        // A command that is refused may not read its input.
+        // Ignore write errors, because a rejected command may exit without reading its input.
         let _ = child.stdin.take().unwrap().write_all(input);
         let output = child.wait_with_output().unwrap();
         (output.status.success(), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into())
@@ -140,7 +140,7 @@ impl Platform {
     /// The whole response, from its status code on.
     fn request(&self, user: &str, request: &str) -> String {
         let mut response = Vec::new();
-        // The server may close the connection without a TLS alert.
+        // Ignore read errors, because the server may close the connection without a TLS alert.
         let _ = self.open(&self.authorization(user), request).read_to_end(&mut response);
         String::from_utf8_lossy(&response).trim_start_matches("HTTP/1.1 ").to_owned()
     }

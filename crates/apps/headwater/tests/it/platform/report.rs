@@ -1,4 +1,4 @@
-//! A problem of a service shows in every command, in the metrics and in the console.
+//! Tests that a service's problem, such as a failed connector, is reported by the CLI commands, the metrics and the console.
 
 use std::process::Stdio;
 
@@ -95,7 +95,7 @@ fn a_stalled_queue_shows_everywhere() {
     platform.ok(
         "groups config workers share.auto.offset.reset=earliest errors.deadletterqueue.topic.name=dlq.jobs",
     );
-    // Without their dead-letter topic, rejected records stay unfinished.
+    // Delete the share group's dead-letter topic, so that rejected records stay unfinished.
     platform.ok("topics delete dlq.jobs");
     let timestamp = crate::client::now_ms() - 600_000;
     let job = json!({"partition": 0, "offset": 0, "timestamp": timestamp, "key": null, "value": "a", "headers": []});

@@ -30,7 +30,7 @@ fn start() -> Platform {
     Platform::start(&format!("--cluster 3 --override {}", overrides.join(" --override ")))
 }
 
-/// Sends a request as ann with these groups.
+/// Sends a request as the user `ann`, with an OAUTHBEARER token whose `groups` claim is `groups`.
 fn call<R: Request>(platform: &Platform, groups: &str, target: &Target, request: &R) -> R::Response {
     let mut properties =
         headwater_base::properties::read(&fs::read(platform.data.join("client.properties")).unwrap())
@@ -67,7 +67,7 @@ fn groups_apply_to_forwarded_requests_and_to_regular_expressions() {
         let results = call(&platform, groups, &Target::Node(broker), &request).topics;
         Vec::from_iter(results.into_iter().filter(|it| it.error_code == 0).map(|it| it.name))
     };
-    // Two of the three forward the requests.
+    // Try all three brokers, because two of them forward CreateTopics to the active controller.
     for broker in 1..=3 {
         wait_until("the broker has the ACLs", || !create("ops", broker, &["a"], true).is_empty());
         assert_eq!(create("ops,interns", broker, &["a", "hr"], false), [format!("a{broker}")]);

@@ -148,7 +148,7 @@ fn t5_an_abandoned_transaction_times_out_and_unblocks_consumers() {
     let (node, mut client) = started(&folder, &often);
     client.create_topic(NAME, 1, &[]);
     for protocol in [Protocol::First, Protocol::Second] {
-        // The timeout must outlast the syncs of the two steps.
+        // The transaction timeout must be longer than the fsyncs of the transaction's first two steps.
         let mut producer = Producer::new(&mut client, protocol, 6_000);
         for step in &protocol.steps()[..2] {
             assert_eq!(producer.make(&mut client, *step, 1), ErrorCode::None, "{step:?}");
@@ -173,7 +173,7 @@ fn the_producer_that_blocks_a_partition_is_reported() {
     let text = loop {
         let text = said(&status(&["--metrics", &metrics]));
         assert_eq!(line(&text, "open"), "  open      1 transaction");
-        // Short waits are not reported.
+        // Poll until `status` reports the blocked partition; it omits short waits.
         if text.contains(" waits ") || begun.elapsed() > Duration::from_secs(40) {
             break text;
         }

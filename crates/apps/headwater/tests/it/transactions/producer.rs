@@ -1,4 +1,4 @@
-//! A transactional producer that makes one step at a time, in the first protocol (KIP-98) or the second (KIP-890).
+//! A transactional producer that runs one step at a time, with the original transaction protocol (KIP-98) or that of KIP-890.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -120,7 +120,7 @@ impl Producer {
         Producer { protocol, id: found.producer_id, epoch: found.producer_epoch, sequence: 0 }
     }
 
-    /// Makes a step of the transaction that writes `number` as the value of a record and as the offset of the group.
+    /// Performs one step of a test transaction, which produces `number` as a record value and commits it as the group's offset.
     pub fn make(&mut self, client: &mut Client, step: Step, number: i64) -> ErrorCode {
         match step {
             Step::AddPartition => retry_transient(|| self.add_partition(client)),

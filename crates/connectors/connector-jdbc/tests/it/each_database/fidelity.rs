@@ -1,4 +1,4 @@
-//! The sink's result is that of applying the records one by one, with the values that they have.
+//! Tests that the sink leaves tables as if it had applied the records one by one, and writes their values exactly.
 
 use headwater_connect_data::{Record, Schema, SchemaBuilder, SchemaType, Value};
 use headwater_connector_api::{Connector as _, SinkConnector as _};

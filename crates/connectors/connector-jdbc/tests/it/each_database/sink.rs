@@ -120,7 +120,7 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
         ];
         let bad = try_put(&mut *task, records).await.expect("bad records are tolerated");
         assert_eq!(bad.iter().map(|(index, _)| *index).collect::<Vec<_>>(), [1, 3], "{bad:?}");
-        // In the order of their keys these would violate the unique index, which MySQL would take for an update of row 9.
+        // These writes must not be reordered by key: they would then collide in the unique index, and MySQL would update row 9 instead.
         put(&mut *task, vec![name(9, "y"), name(5, "x"), name(9, "z")]).await;
         assert_eq!(
             database.rows("SELECT * FROM mixed ORDER BY id").await,
@@ -192,11 +192,11 @@ async fn a_column_can_be_widened_while_the_task_runs() {
 
 #[tokio::test]
 async fn deleting_a_missing_key_does_not_lock_out_other_tasks() {
-    // SQLite has one writer at a time.
+    // Skip SQLite, which allows only one writer at a time.
     for mut database in databases("gaps").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite) {
         database.run("CREATE TABLE gaps (id BIGINT PRIMARY KEY, name TEXT)").await;
         let mut task = start(&JdbcSink, &database, UPSERT).await;
-        // The test's session has the settings of a task's.
+        // Simulate another task's open transaction; the test's database session has the same settings as a task's.
         database.run("BEGIN; DELETE FROM gaps WHERE id = 1").await;
         put(&mut *task, vec![named("gaps", 2, "a")]).await;
         database.run("COMMIT").await;

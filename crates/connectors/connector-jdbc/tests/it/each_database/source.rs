@@ -17,7 +17,7 @@ async fn create(database: &mut TestDatabase, table: &str) {
         .await;
 }
 
-/// Fifty rows share each timestamp.
+/// Inserts rows with the given ids. Each 50 consecutive rows share a timestamp.
 async fn insert(database: &mut TestDatabase, table: &str, ids: Range<u64>) {
     let rows: Vec<String> =
         ids.map(|id| format!("({id}, '2024-01-01 00:00:01.{:03}')", (id - 1) / 50)).collect();
@@ -35,7 +35,7 @@ async fn start(database: &TestDatabase, settings: &str, offsets: &SourceOffsets)
     JdbcSource.start(&properties, offsets, context()).await.expect("the task starts")
 }
 
-/// Whole batches, until there are at least `count` records, and their offsets.
+/// Polls the task until it has returned at least `count` records. Returns all records and their merged source offsets.
 async fn read(task: &mut dyn SourceTask, count: usize) -> (Vec<Record>, SourceOffsets) {
     let (deadline, mut records, mut offsets) =
         (Instant::now() + Duration::from_secs(60), Vec::new(), SourceOffsets::new());
@@ -89,7 +89,7 @@ async fn each_incremental_mode_passes_the_shared_suite() {
 #[tokio::test]
 async fn a_row_that_commits_late_is_not_skipped() {
     for mode in ["incrementing", "timestamp+incrementing"] {
-        // SQLite has one writer at a time.
+        // Skip SQLite, which allows only one writer at a time.
         for mut database in databases("late").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite) {
             create(&mut database, "late").await;
             let mut slow = TestDatabase::open(&database.url).await;
@@ -109,7 +109,7 @@ async fn a_row_that_commits_late_is_not_skipped() {
 async fn offsets_are_confluents_and_never_split_a_timestamp() {
     for mut database in databases("ties").await {
         create(&mut database, "ties").await;
-        // A batch has 2,000 rows, so the first one ends among the rows of the millisecond 40.
+        // Insert more than one batch of 2,000 rows, so that the first batch ends among rows with the same timestamp (millisecond 40).
         insert(&mut database, "ties", 11..2061).await;
         let table = database.dialect.choose(["public.ties", "test.ties", "ties"]);
         let partition = Fields::new().with("protocol", "1").with("table", table);

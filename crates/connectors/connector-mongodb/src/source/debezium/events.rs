@@ -22,7 +22,8 @@ use crate::source::position::{Position, Resume, SnapshotPosition, from_base64, i
 const DOCUMENT: Style = Style::compact(Mode::Strict);
 const KEY: Style = Style::compact(Mode::Relaxed);
 const UPDATED_FIELDS: Style = Style::spaced(Mode::Relaxed);
-/// Limits the memory for deployments that keep creating collections.
+/// The maximum number of collections whose topics and schemas are cached. It bounds the memory if a deployment keeps creating
+/// collections.
 const MAX_CACHED_COLLECTIONS: usize = 4096;
 
 fn json() -> Schema {
@@ -270,7 +271,7 @@ impl Format for Events {
     fn position(&self, offset: &Fields) -> Result<Option<Position>> {
         let number = |name| u32::try_from(offset.integer(name)?).ok();
         let resume = match (offset.text("resume_token"), number("sec")) {
-            // Earlier versions of Debezium stored only the token's `_data`.
+            // Also accept a resume token that is only the `_data` string, as earlier Debezium versions stored it.
             (Some(token), _) => {
                 Resume::After(from_base64(token).unwrap_or_else(|| rawdoc! { "_data": token }))
             }

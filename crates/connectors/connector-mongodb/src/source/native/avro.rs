@@ -88,7 +88,7 @@ impl Records {
             let field_name = field["name"].as_str().ok_or("A field has no name")?;
             let mut schema =
                 self.schema(&field["type"], namespace).map_err(|why| format!("Field {field_name}: {why}"))?;
-            // As in Java, a union has no default.
+            // Ignore the default of a nullable union field, as the Java connector does.
             if !schema.is_optional() && !field["default"].is_null() {
                 let default = json::read(&field["default"].to_string(), Some(&schema), Options::default());
                 schema = schema

@@ -12,7 +12,7 @@ use crate::connection::invalid_bson;
 
 const ROOT: &str = "default";
 
-/// A type without names, so that the items of an array can be combined.
+/// The type inferred from a BSON value. It has no schema names, so that the types of an array's items can be merged.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Shape {
     /// The inferred type of null, and of the items of an empty array.
@@ -83,7 +83,7 @@ impl Shape {
         self.builder(ROOT)?.try_build()
     }
 
-    /// `_id` is the first field, and the others are sorted.
+    /// Builds the Connect schema of an inferred type. In a struct, `_id` comes first and the other fields are sorted.
     fn builder(&self, path: &str) -> Result<SchemaBuilder> {
         let optional = |shape: &Self, path: &str| shape.builder(path)?.optional().try_build();
         Ok(match self {

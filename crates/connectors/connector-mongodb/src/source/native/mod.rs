@@ -63,7 +63,8 @@ fn stream(config: &SourceConfig) -> Result<StreamSpec, Problem> {
     };
     let mut options = Document::new();
     let full_document = match config.full_document {
-        // With any other value, an update without its document would silently give no record.
+        // If only full documents are published, look them up for updates; otherwise an update event without its document would be dropped
+        // silently.
         mode if mode != FullDocument::Required && config.has_only_documents => FullDocument::Lookup,
         mode => mode,
     };

@@ -15,7 +15,7 @@ use super::inference::Shape;
 use crate::connection::invalid_bson;
 use crate::extended_json::{Mode, Style};
 
-/// Converters cache by a schema's identity, so recent inferred schemas are reused.
+/// The number of inferred schemas that are kept for reuse, because converters cache by schema identity.
 const MAX_RECENT_SCHEMAS: usize = 32;
 
 enum Kind {
@@ -160,7 +160,7 @@ impl Output {
     }
 }
 
-/// The value at a path with a dot.
+/// Looks up a dotted field path, such as `a.b`, in nested documents; `None` if the path has no dot.
 fn nested<'a>(document: &'a RawDocument, path: &str) -> Option<RawBsonRef<'a>> {
     let (first, rest) = path.split_once('.')?;
     let inner = document.get_document(first).ok()?;

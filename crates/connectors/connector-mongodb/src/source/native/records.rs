@@ -121,7 +121,7 @@ impl Records {
     }
 }
 
-/// The scheme and the sorted hosts of the connection string, then what is watched.
+/// The source partition's name: the connection string's scheme and sorted hosts, followed by the watched database and collection.
 fn partition_name(config: &SourceConfig) -> String {
     let (scheme, rest) = config.connection.uri.expose().split_once("://").unwrap_or_default();
     let authority = rest.split(['/', '?']).next().unwrap_or_default();
@@ -151,7 +151,7 @@ impl Format for Records {
             .filter(|it| it.contains_key("_data"));
         let token = match token {
             Some(token) => RawDocumentBuf::try_from(token).map_err(invalid_bson)?,
-            // While the Java connector copies, its offset has no token.
+            // Ignore an offset that the Java connector stored while copying existing data, because it has no resume token.
             None if is_copying => return Ok(None),
             None => return Err(invalid_offset("_id")),
         };
@@ -171,7 +171,8 @@ impl Format for Records {
         true
     }
 
-    /// Each document becomes an insert event, so that `pipeline` applies to it too.
+    /// The aggregation stages for a collection's snapshot. They turn each document into an insert event, so that the `pipeline` setting
+    /// applies to it too.
     fn snapshot_stages(&self, namespace: &Namespace) -> Option<Vec<Document>> {
         let event = doc! { "$replaceRoot": { "newRoot": {
             "_id": { "_id": "$_id", "copyingData": true },

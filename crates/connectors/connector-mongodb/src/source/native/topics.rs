@@ -48,7 +48,7 @@ impl Topics {
         Ok(topics)
     }
 
-    /// `collection` is empty for an event of a whole database.
+    /// The topic name for a database and collection. `collection` is empty for a database-level event.
     pub fn topic(&self, database: &str, collection: &str) -> String {
         let namespace = join(&[database, collection], ".");
         let by_database = || self.names.get(database).map(|name| join(&[name, collection], &self.separator));

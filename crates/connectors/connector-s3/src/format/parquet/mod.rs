@@ -10,7 +10,7 @@ pub(super) use write::Writer;
 
 use super::Part;
 
-/// The name of the only column, unless the fields are the columns.
+/// The name of a Parquet file's single column; `None` for a struct value, whose fields become the columns.
 fn single_column(part: Part, schema: &Schema) -> Option<&'static str> {
     match part {
         Part::Value if schema.schema_type() == SchemaType::Struct => None,

@@ -9,7 +9,7 @@ use parquet::record::{Field, Row};
 use super::{require, single_column};
 use crate::format::{Decoder, Part, damaged};
 
-/// Small, because all files of a commit are open at once.
+/// The number of Parquet rows to decode at once. It is small, because all files of a commit are open at the same time.
 const READ_BATCH_ROWS: usize = 128;
 
 pub(in crate::format) fn read(part: Part, schema: Option<Schema>, file: Bytes) -> Result<Decoder> {

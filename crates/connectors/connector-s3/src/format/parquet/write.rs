@@ -24,11 +24,11 @@ struct Column {
     repetition_levels: Vec<i16>,
     /// The values that are not null, in little-endian; a byte array follows its length.
     data: Vec<u8>,
-    /// The number of levels and of bytes before the last row.
+    /// The column's definition/repetition level count and data size in bytes before the last row was added.
     before_last_row: (usize, usize),
 }
 
-/// The position of a value in its row.
+/// The Parquet definition and repetition levels of a value, which locate it in a nested row.
 #[derive(Clone, Copy, Default)]
 struct Levels {
     /// How many optional and repeated ancestors are present.
@@ -127,7 +127,7 @@ fn column_count(schema: &Schema) -> usize {
     }
 }
 
-/// Adds a value to the columns of its schema, which are the first of `columns`. Returns their number.
+/// Writes a value into the Parquet leaf columns of its schema, which are at the start of `columns`. Returns the number of those columns.
 fn split(
     columns: &mut [Column],
     schema: &Schema,
@@ -179,7 +179,8 @@ fn split(
     Ok(if count == 0 { split_absent(columns, schema, levels) } else { count })
 }
 
-/// A null, or an empty array or map, has levels in each of its columns and no value.
+/// Adds a null, or an empty array or map, which has definition and repetition levels in each of its columns but no value. Returns the
+/// number of columns.
 fn split_absent(columns: &mut [Column], schema: &Schema, levels: Levels) -> usize {
     let count = column_count(schema);
     columns[..count].iter_mut().for_each(|column| column.push_levels(levels));

@@ -270,7 +270,7 @@ impl Transform for ExtractNewRecordState {
         let is_delete = event.get("after").is_none_or(Value::is_null);
         let index =
             schema.field_index(if is_delete { "before" } else { "after" }).expect("the plan has found both");
-        // A truncate event has neither a `before` nor an `after` row.
+        // Drop an event without a row, such as a truncate event, which has neither `before` nor `after`.
         let row = match std::mem::take(&mut event.values_mut()[index]) {
             Value::Null => return Ok(None),
             Value::Struct(row) if row.has_fields_of(&schema.fields()[index].schema) => row,

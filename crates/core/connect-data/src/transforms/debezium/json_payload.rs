@@ -16,7 +16,8 @@ pub(super) struct JsonPayload {
 struct MixedTypes;
 
 impl JsonPayload {
-    /// None if the text is not an object that a schema can describe. As in Debezium, the payload then stays a string.
+    /// Expands an outbox JSON payload into a struct. `None` if it is not an object that a schema can describe; as in Debezium, the
+    /// payload then stays a string.
     pub fn expand(self, name: &str, text: &str) -> Option<Struct> {
         let value =
             json::read(Some(text).filter(|text| text.starts_with('{'))?, None, Options::default()).ok()?;

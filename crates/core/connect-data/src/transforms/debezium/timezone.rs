@@ -59,7 +59,7 @@ impl Configurable for TimezoneConverter {
             return Err(ConnectError::config("include.list cannot be combined with exclude.list."));
         }
         let mut rules: [BTreeMap<String, Vec<String>>; 3] = Default::default();
-        // A rule without a prefix has that of the previous rule.
+        // An include or exclude rule without a prefix such as `topic:` inherits the previous rule's prefix.
         let mut subject = Subject::Either;
         for rule in included.iter().chain(&excluded) {
             let (prefix, rest) = match rule.split_once(':') {

@@ -46,7 +46,8 @@ pub struct Truth {
 }
 
 impl Truth {
-    /// Checks the partition against its previous state. The controller cannot know yet that the `crashed` brokers have lost records.
+    /// Checks the invariants of a partition's new controller state. `crashed` brokers are exempt from having all committed records,
+    /// because the controller cannot know of their loss yet.
     pub fn follow(&mut self, now: &Partition, image: &Image, crashed: &BTreeSet<NodeId>) -> Checked {
         if *now != self.known {
             self.changed(now, crashed)?;

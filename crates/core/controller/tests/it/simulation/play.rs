@@ -141,12 +141,12 @@ impl Play {
         &mut self.processes[id.0 as usize]
     }
 
-    /// The epoch of a broker that runs and is registered.
+    /// The broker epoch; `None` unless the broker is running and registered.
     fn epoch(&self, id: NodeId) -> Option<i64> {
         self.processes.get(usize::try_from(id.0).ok()?)?.epoch
     }
 
-    /// A broker registers if it has not, and sends a heartbeat.
+    /// Registers the simulated broker if necessary, then sends its heartbeat.
     fn live(&mut self, id: NodeId) -> Checked {
         if self.epoch(id).is_none() {
             self.register(id)?;
@@ -193,7 +193,8 @@ impl Play {
         };
     }
 
-    /// A crash loses records only if ELR is enabled, because without ELR the controller gives no guarantee for that case.
+    /// Simulates a broker crash. Records are lost only if eligible leader replicas (ELR) are enabled, because otherwise the controller
+    /// gives no guarantee for that case.
     fn crash(&mut self, broker: NodeId) -> Checked {
         let noticed = self.epoch(broker).filter(|_| !self.random.one_in(4));
         self.end(broker, None);
@@ -206,7 +207,7 @@ impl Play {
         noticed.map_or(Ok(()), |epoch| self.ask(&FenceDeadBroker { broker, epoch }).map(drop))
     }
 
-    /// A follower has caught up or fallen behind, and its leader asks for another ISR.
+    /// Simulates a partition leader that proposes an ISR change because a random follower has caught up or is lagging.
     fn propose(&mut self, partition: usize) {
         let known = &self.partitions[partition].truth.known;
         let (leader, follower) = (known.leader, known.replicas[self.random.below(known.replicas.len())]);
@@ -280,7 +281,7 @@ impl Play {
         Ok(())
     }
 
-    /// Begins a reassignment, also over another one, or cancels it.
+    /// Randomly starts or cancels a partition reassignment, even if one is already in progress.
     fn reassign(&mut self, partition: usize) -> Checked {
         let Replicated { topic, index, .. } = self.partitions[partition];
         let (first, count) = (self.random.below(BROKERS), 2 + self.random.below(2));

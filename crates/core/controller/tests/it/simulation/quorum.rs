@@ -60,7 +60,7 @@ impl Quorum {
         Ok(Some(decision.answer))
     }
 
-    /// The standby takes over, at times after a start from a snapshot, at times in the middle of a transaction.
+    /// Fails over to the standby controller. Randomly restores the standby from a snapshot first, or leaves a metadata transaction open.
     pub fn fail_over(&mut self) -> Checked {
         let before = self.image().clone();
         if self.random.one_in(2) {

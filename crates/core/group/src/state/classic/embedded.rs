@@ -40,7 +40,7 @@ pub(crate) fn assignment(bytes: &[u8]) -> Option<ConsumerProtocolAssignment> {
     ConsumerProtocolAssignment::decode(&mut Reader::new(&bytes[2..]), version).ok()
 }
 
-/// Partitions by the ids of topics. Those of topics that do not exist are left out.
+/// Converts a classic-protocol assignment to partitions by topic id, omitting topics that do not exist.
 pub(crate) fn by_id(image: &Image, assignment: &ConsumerProtocolAssignment) -> TopicPartitions {
     let mut partitions = TopicPartitions::new();
     for topic in assignment.assigned_partitions.iter().filter(|topic| !topic.partitions.is_empty()) {

@@ -41,12 +41,12 @@ impl ClassicState {
     }
 }
 
-/// How the first rebalance of an empty group waits for more members.
+/// The state of the initial rebalance delay, during which a previously empty group waits for more members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct InitialWait {
     pub(crate) delay_ms: i64,
     pub(crate) remaining_ms: i64,
-    /// A member joined during the last delay.
+    /// Whether a member joined during the latest period of the initial rebalance delay, which extends the delay.
     pub(crate) member_added: bool,
 }
 

@@ -66,7 +66,7 @@ impl Member {
             instance_id: stored.group_instance_id.as_deref().map(Arc::from),
             client_id: stored.client_id.clone(),
             client_host: stored.client_host.clone(),
-            // Version 0 records have no rebalance timeout.
+            // Fall back to the session timeout, because version 0 group metadata records have no rebalance timeout.
             rebalance_timeout_ms: if stored.rebalance_timeout == -1 {
                 stored.session_timeout
             } else {
@@ -120,7 +120,7 @@ impl Member {
     /// (`hasSatisfiedHeartbeat`).
     pub(crate) fn requires_heartbeats(&self) -> bool {
         if self.is_new {
-            // A new member is still waiting for its first JoinGroup response.
+            // A new member cannot send heartbeats until it receives its first JoinGroup response.
             return false;
         }
         self.joining.is_none() && self.syncing.is_none()

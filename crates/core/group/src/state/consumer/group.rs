@@ -73,7 +73,7 @@ pub struct ConsumerGroup {
     pub regexes: BTreeMap<Arc<str>, Arc<ResolvedRegex>>,
     /// Ids of static members, by instance id.
     pub(crate) instances: BTreeMap<Arc<str>, Arc<str>>,
-    /// The log has a partition metadata record, which predates the metadata hash.
+    /// Whether the log still has this group's legacy partition metadata record, which the metadata hash replaced.
     pub(crate) has_legacy_metadata: bool,
     pub(crate) subscriptions: Subscriptions,
     /// The member epoch of each partition's current owner.

@@ -53,7 +53,7 @@ impl MemberState {
     }
 }
 
-/// A member's state. Shared, and copied on write.
+/// The coordinator's state for one member of a consumer group (KIP-848). Instances are shared and copied on write.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConsumerMember {
     /// `member.id`.
@@ -115,7 +115,7 @@ impl ConsumerMember {
         }
     }
 
-    /// The same member in another epoch.
+    /// A copy of the member with a new member epoch; its current epoch becomes the previous epoch.
     pub(crate) fn in_epoch(&self, epoch: i32) -> Self {
         Self { epoch, previous_epoch: self.epoch, ..self.clone() }
     }
@@ -186,7 +186,7 @@ impl ConsumerMember {
         }
     }
 
-    /// The member after the tombstone of its current assignment.
+    /// A copy of the member with its epochs and partitions cleared, for replaying the tombstone of its current assignment record.
     pub(crate) fn without_assignment(&self) -> Self {
         Self {
             epoch: LEAVE_EPOCH,

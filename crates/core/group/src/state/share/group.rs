@@ -1,4 +1,4 @@
-//! A share group as its records describe it.
+//! The state of a share group, as built from its records in `__consumer_offsets`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,7 +72,7 @@ impl ShareGroup {
         if self.members.is_empty() { "Empty" } else { "Stable" }
     }
 
-    /// The subscriptions of all members but one.
+    /// The subscribed topics of every member except `member`.
     pub(crate) fn subscriptions_without<'a>(
         &'a self,
         member: &'a str,

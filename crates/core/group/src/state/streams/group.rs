@@ -18,9 +18,9 @@ use crate::state::{Group, Shard};
 
 /// The epoch of a group, and of its target assignment, before a record sets one.
 const FIRST_EPOCH: i32 = 1;
-/// The validated topology epoch of a group whose topics are not ready.
+/// The sentinel value of the validated topology epoch while the topology's topics are missing or wrongly partitioned.
 pub(crate) const NOT_VALIDATED: i32 = -1;
-/// The only setting of the assignor.
+/// The name of the task assignor's only setting, the number of standby replicas.
 const STANDBY_REPLICAS: &str = "num.standby.replicas";
 
 /// The group epoch, and the inputs of the assignment whose change bumps it.
@@ -32,7 +32,7 @@ pub(crate) struct GroupMetadata {
     pub(crate) validated_topology_epoch: i32,
     /// The `num.standby.replicas` of the last assignment; `None` in records written by Kafka 4.1.
     pub(crate) standby_replicas: Option<i32>,
-    /// The state of Kafka's topology description plugin, which is kept for Kafka's coordinators.
+    /// State of Apache Kafka's topology description plugin, preserved in the group's record so that a Kafka coordinator can still use it.
     pub(crate) stored_description_epoch: i32,
     pub(crate) failed_description_epoch: i32,
 }
@@ -153,7 +153,8 @@ impl StreamsGroup {
         self.targets.get(member).cloned().unwrap_or_default()
     }
 
-    /// Whether a member of `process` has to wait for a task: it is active elsewhere, or the process still has it.
+    /// Whether a member of `process` must wait for a task to be revoked: another member has it as active and it is wanted as active, or a
+    /// member of the same process has it in any role.
     pub(crate) fn is_unreleased(&self, (role, task): &(Role, TaskId), process: &str) -> bool {
         self.owners.get(task).into_iter().flatten().any(|(owned_as, owner)| {
             (*role == Role::Active && *owned_as == Role::Active)

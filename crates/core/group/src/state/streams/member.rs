@@ -116,7 +116,8 @@ impl Assignment {
     }
 }
 
-/// Records of Kafka 4.1 have no assignment epochs; their active tasks get the member epoch.
+/// Reads the active, standby and warm-up tasks of an assignment record. Kafka 4.1 records have no assignment epochs, so their active
+/// tasks get the member epoch.
 fn read_tasks(lists: [&Vec<TaskIds>; 3], member_epoch: i32) -> TaskEpochs {
     let mut tasks = TaskEpochs::new();
     for (role, list) in [Role::Active, Role::Standby, Role::Warmup].into_iter().zip(lists) {

@@ -15,7 +15,7 @@ pub(crate) struct SoftState {
     pub(crate) configured: Option<Arc<ConfiguredTopology>>,
     /// The member that asked the whole application to shut down. Reset when the group becomes empty.
     pub(crate) shutdown_requested_by: Option<Arc<str>>,
-    /// Counts the changes of which endpoint serves which partitions.
+    /// The endpoint information epoch, incremented when the mapping of application endpoints to partitions changes.
     pub(crate) endpoint_epoch: Option<i32>,
     /// The task offsets that each member last reported.
     pub(crate) offsets: BTreeMap<Arc<str>, ReportedOffsets>,
@@ -24,22 +24,22 @@ pub(crate) struct SoftState {
 /// The task offsets of a member.
 #[derive(Clone, Debug, Default)]
 pub struct ReportedOffsets {
-    /// The offsets of the state that the member's process has on disk.
+    /// The changelog offsets of the task state that the member's process has on disk.
     pub(crate) current: Arc<TaskOffsets>,
     /// The end offsets of the changelogs.
     pub(crate) end: Arc<TaskOffsets>,
 }
 
-/// A change of the state that is not in the log.
+/// A change to the part of a streams group's state that is kept only in memory and not written to the log.
 #[derive(Clone, Debug)]
 pub enum SoftChange {
-    /// The topology was checked against the topics.
+    /// Stores the result of validating the group's topology against the cluster's current topics.
     Configured(Arc<ConfiguredTopology>),
-    /// A member requested the shutdown, or the request has ended.
+    /// Sets or clears the member that requested the shutdown of the whole application.
     Shutdown(Option<Arc<str>>),
     /// The new endpoint information epoch.
     EndpointEpoch(i32),
-    /// A member reported task offsets, or has left.
+    /// Sets the task offsets that a member has reported, or with `None` removes them because the member has left.
     Offsets(Arc<str>, Option<ReportedOffsets>),
 }
 
@@ -55,7 +55,8 @@ impl Shard {
         }
     }
 
-    /// The next heartbeat of each affected group checks its topology again.
+    /// Invalidates the cached topology validation of each streams group that uses a changed topic, so that its next heartbeat validates
+    /// again.
     pub(crate) fn streams_topics_changed(&mut self, changed: &ChangedTopics) {
         for (id, state) in &mut self.streams {
             if let Some(Group::Streams(group)) = self.groups.get(id)

@@ -23,13 +23,13 @@ pub enum Role {
     Warmup,
 }
 
-/// Tasks with their roles.
+/// A set of streams tasks, each with its role: active, standby or warm-up.
 pub type Tasks = BTreeSet<(Role, TaskId)>;
 
 /// The sum of a task's changelog offsets, by task.
 pub type TaskOffsets = BTreeMap<TaskId, i64>;
 
-/// The tasks of a member. An active task has the member epoch in which it was assigned, the others have 0.
+/// A member's tasks with their assignment epochs: for an active task the member epoch in which it was assigned, for other roles 0.
 pub(crate) type TaskEpochs = BTreeMap<(Role, TaskId), i32>;
 
 /// Expands a subtopology and its partitions into tasks.

@@ -96,7 +96,7 @@ pub enum StatusCode {
     MissingInternalTopics = 3,
     /// A member has requested the shutdown of all instances.
     ShutdownApplication = 4,
-    /// The target assignment is computed later.
+    /// The coordinator has delayed computing the group's target assignment.
     AssignmentDelayed = 5,
     /// The member lacks a client tag of `streams.rack.aware.assignment.tags`. Since version 1.
     MissingClientTags = 6,

@@ -5,7 +5,7 @@ use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{Copartit
 
 use super::{App, error, internal, names, statuses, subtopology};
 
-/// `left` is repartitioned and joined with `right`.
+/// A streams application that repartitions the topic `left` and joins it with the topic `right`.
 fn join(fixed_partitions: i32) -> App {
     let group =
         CopartitionGroup { source_topics: vec![0], repartition_source_topics: vec![0], ..Default::default() };

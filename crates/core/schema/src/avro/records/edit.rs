@@ -1,11 +1,12 @@
-//! Finds edits that turn one record type of a union into another without naming it, such as by removing a field.
+//! Detects edits that implicitly switch a union value to another record branch, for example by removing a field.
 
 use crate::avro::{AvroSchema, NodeId, Shape};
 use crate::error::Quoted;
 use crate::record::{Walked, stop};
 use crate::value::Value;
 
-/// `old` and `new` are the record before and after the edit, in the standard style. `written` is the edited JSON.
+/// Rejects an edit that implicitly changes a union's record branch. `old` and `new` are the record before and after the edit in Avro's
+/// JSON encoding; `written` is the user's edited JSON.
 pub fn check_branches(schema: &AvroSchema, id: NodeId, old: &Value, new: &Value, written: &Value) -> Walked {
     let check_member = |id, name: &str| match [old, new, written].map(|it| it.as_object()?.get(name)) {
         [Some(old), Some(new), Some(written)] => {
@@ -20,7 +21,7 @@ pub fn check_branches(schema: &AvroSchema, id: NodeId, old: &Value, new: &Value,
         (Shape::Map(values), Value::Object(old), ..) => {
             old.iter().try_for_each(|(key, _)| check_member(*values, key))
         }
-        // Array items can be matched by position only if the edit added or removed none.
+        // Check an array's items only if the edit kept its length, because old and new items are paired by position.
         (Shape::Array(items), Value::Array(old), Value::Array(new), Value::Array(written))
             if old.len() == new.len() =>
         {

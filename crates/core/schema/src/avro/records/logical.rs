@@ -17,7 +17,7 @@ pub enum Logical {
 }
 
 impl Logical {
-    /// As the specification requires, a logical type that is invalid for its underlying type is ignored.
+    /// The logical type of a schema node. As the Avro specification requires, one that is invalid for its underlying type is ignored.
     pub fn of(node: &Node) -> Option<Self> {
         let name = node.properties.get_str("logicalType")?;
         let (family, unit) = match name.rsplit_once('-') {

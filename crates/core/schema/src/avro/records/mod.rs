@@ -25,7 +25,7 @@ impl AvroSchema {
         self.nodes[self.root].naming.as_ref().map(|naming| naming.name.0.as_str())
     }
 
-    /// Confluent's serializers write a record of the type `bytes` without its length.
+    /// Whether the top-level type is `bytes`, which Confluent's serializers write without a length prefix.
     fn is_raw_bytes(&self) -> bool {
         self.nodes[self.root].shape == Shape::Primitive(Primitive::Bytes)
     }

@@ -112,7 +112,7 @@ fn walk(schema: &AvroSchema, record: &[u8], output: impl Output) -> Walked {
     })
 }
 
-/// Checks that `read` consumes the whole record, and adds the offset to its error.
+/// Runs `read` over an Avro record, and fails if any bytes are left over. Errors include the byte offset in the record.
 pub(super) fn walk_with<'a, O: Output>(
     schema: &'a AvroSchema,
     record: &'a [u8],
@@ -221,7 +221,7 @@ impl<'a, O: Output> Walker<'a, O> {
         Ok(text)
     }
 
-    /// The logical type of a node, if the output shows logical types.
+    /// The Avro logical type of a schema node. Always `None` unless the output style is `AvroStyle::Plain`.
     fn logical(&self, node: &Node) -> Option<Logical> {
         if self.output.style() == Some(AvroStyle::Plain) { Logical::of(node) } else { None }
     }

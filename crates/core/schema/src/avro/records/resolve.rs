@@ -70,7 +70,8 @@ impl Resolver<'_, '_> {
                 self.long(index as i64);
                 self.value(branches[index], writer_id)?;
             }
-            // As in Apache Avro's readers, the names of types matter only in unions.
+            // Resolve named types without comparing their names. As in Apache Avro's readers, names matter only when selecting a union
+            // branch.
             (Shape::Record(ours), Shape::Record(theirs)) => self.record(ours, theirs)?,
             (Shape::Array(ours), Shape::Array(theirs)) => self.blocks(false, *ours, *theirs)?,
             (Shape::Map(ours), Shape::Map(theirs)) => self.blocks(true, *ours, *theirs)?,
@@ -107,7 +108,7 @@ impl Resolver<'_, '_> {
         Ok(())
     }
 
-    /// Writes the fields as they come, and puts them into the reader's order afterwards if that differs.
+    /// Converts a record's fields in the writer schema's order, then reorders them if the reader schema's order differs.
     fn record(&mut self, reader: &Record, writer: &Record) -> Walked {
         let start = self.out.len();
         let mut written: Vec<Option<Range<usize>>> = vec![None; reader.fields.len()];

@@ -36,7 +36,7 @@ impl Node {
         }
     }
 
-    /// False if this is a record that lacks one of the fields.
+    /// Whether this record type has all the named fields. Always true for other Avro types.
     pub(super) fn has_fields<'a>(&self, mut names: impl Iterator<Item = &'a str>) -> bool {
         let Shape::Record(record) = &self.shape else { return true };
         names.all(|name| record.field(name).is_some())
@@ -44,7 +44,8 @@ impl Node {
 }
 
 impl AvroSchema {
-    /// False if the schema alone shows that each bare value of this branch is encoded with it, as in `["null", T]`.
+    /// Whether a value of this union branch may need an explicit branch name in JSON. False if the schema alone makes the branch
+    /// unambiguous, as in `["null", T]`.
     pub fn may_need_name(&self, branches: &[NodeId], index: usize) -> bool {
         let own = &self.nodes[branches[index]];
         let nodes = || branches.iter().map(|id| &self.nodes[*id]);

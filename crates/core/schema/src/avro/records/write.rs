@@ -1,7 +1,7 @@
-//! From JSON to Avro's binary encoding.
+//! Encodes JSON values in Avro's binary format.
 //!
-//! The branch of a union is found by encoding the value with one branch after the other, and a default can contain
-//! further defaults. Both can take exponential time, so the encoder has a budget.
+//! The encoder selects a union branch by trying each in turn, and a field default can contain further defaults. Both can take exponential
+//! time, so the encoder limits its total number of steps.
 
 use super::logical::Logical;
 use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
@@ -170,7 +170,7 @@ impl Encoder<'_> {
     }
 
     fn record(&mut self, node: &Node, record: &Record, object: &Object) -> Walked {
-        // A misspelled name is the better explanation of a missing field, so it is reported first.
+        // Report unknown fields before missing ones, because a misspelled name is the more useful explanation.
         for (name, _) in object.iter() {
             self.budget.spend_on_text(name.len()).map_err(too_complex)?;
             if record.field(name).is_none() && !self.is_in_default {
@@ -212,7 +212,7 @@ impl Encoder<'_> {
             Some((exact.or_else(|| (0..branches.len()).find(has_simple_name))?, inner))
         });
         let bare = bare.into_iter().map(|index| (index, value));
-        // A branch name in the form that the JSON printer writes always selects that union branch.
+        // If the value is wrapped in a union branch name exactly as the JSON printer would write it, try that branch first.
         let is_printed_name = wrapped.zip(value.only_member()).is_some_and(|((index, _), (name, _))| {
             node(&index).branch_name() == name && self.schema.may_need_name(branches, index)
         });
@@ -242,7 +242,7 @@ impl Encoder<'_> {
                 Err(stop) => return Err(stop),
             };
             self.out.truncate(start);
-            // A value that names its branch is meant for that branch.
+            // If the value explicitly names a union branch, prefer that branch's error over all others.
             let progress = if std::ptr::eq(attempt, value) {
                 steps_before - self.budget.remaining()
             } else {

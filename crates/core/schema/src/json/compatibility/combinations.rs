@@ -1,7 +1,7 @@
 //! The rules for `allOf`, `anyOf`, `oneOf` and lists of types.
 //!
-//! Two combinations are compatible if each subschema of the shorter one has a compatible partner of its own in the
-//! other, in any order. That is a bipartite matching.
+//! Two combined schemas (such as `oneOf`) are compatible if each subschema in the shorter list can be paired with a distinct compatible
+//! subschema in the other list, in any order. This is computed as a bipartite matching.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -12,8 +12,8 @@ use crate::json::{Combinator, NodeId, Shape};
 use crate::limits::Exhausted;
 
 impl<'a> Comparison<'a> {
-    /// Whether exactly one side is a combination, and a single subschema of it proves compatibility: an alternative
-    /// of the reader, or a constraint of the writer.
+    /// If only one of the two schemas is an `allOf`, `anyOf` or `oneOf`: whether a single subschema proves compatibility, either one of
+    /// the reader's alternatives or one of the writer's `allOf` parts.
     pub(super) fn fits_through_one_subschema(&mut self, ids: Pair<NodeId>) -> Result<bool, Exhausted> {
         let nodes = self.nodes(ids);
         let (subschemas, is_readers) = match (&nodes.reader.shape, &nodes.writer.shape) {
@@ -124,7 +124,8 @@ impl<'a> Matching<'a> {
 
     /// Matches the subschema `start` with a compatible one of the other schema, and reassigns earlier matches if needed.
     fn add(&mut self, start: usize, comparison: &mut Comparison<'_>) -> Result<bool, Exhausted> {
-        // The row through which the breadth-first search reached each column.
+        // Breadth-first search for an augmenting path in the bipartite matching. `reached_from` maps each visited column to the row from
+        // which it was reached.
         let mut reached_from = BTreeMap::new();
         let mut queue = VecDeque::from([start]);
         while let Some(row) = queue.pop_front() {

@@ -116,8 +116,9 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// The first matching pattern decides. A pattern that cannot be compiled may or may not match, so both cases
-    /// must be compatible. As with Confluent, an object with patterns is closed for a name that matches none.
+    /// The constraints on an undeclared property, from the first matching `patternProperties` entry. A pattern that cannot be compiled
+    /// may or may not match, so both cases must be compatible. As with Confluent, an object with patterns rejects a name that matches
+    /// none.
     fn undeclared(&mut self, rules: &'a ObjectRules, name: &str) -> Result<Undeclared, Exhausted> {
         let mut schemas = Vec::new();
         for (text, id) in &rules.pattern_properties {

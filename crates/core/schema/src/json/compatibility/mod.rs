@@ -2,8 +2,8 @@
 //! comparison keyword by keyword can tell. `format`, `propertyNames`, `if` and the `unevaluated` keywords are not
 //! compared.
 //!
-//! A pair of nodes that is reached through a `$ref` is compared once. Its findings have relative paths, so they are
-//! shared among all the places that refer to it.
+//! A pair of reader and writer subschemas that is reached through a `$ref` is compared only once. Its incompatibilities have relative
+//! paths, so they can be reused for every reference to the pair.
 
 mod combinations;
 mod containers;

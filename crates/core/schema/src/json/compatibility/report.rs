@@ -35,7 +35,7 @@ pub enum Problem<'a> {
         reader: f64,
         writer: Option<f64>,
     },
-    /// A keyword is new or stricter.
+    /// The reader's schema adds or tightens the constraint of this JSON Schema keyword.
     Stricter(&'static str),
     /// The reader lacks this `enum` or `const` value, given as JSON.
     ValueMissing(&'a str),
@@ -116,7 +116,7 @@ fn explain<'a>(
     }
 }
 
-/// The innermost property or item of a path.
+/// Names the innermost property or array item of a schema path for an error message, such as "The array item 2".
 fn subject(steps: &[Step<'_>]) -> String {
     let innermost = steps.iter().rev().find_map(|step| match step {
         Step::Property(name) | Step::Required(name) | Step::Dependency(name) => {

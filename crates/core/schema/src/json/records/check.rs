@@ -50,9 +50,10 @@ pub struct Checker<'a> {
     validator: &'a Validator,
     pub budget: Budget,
     is_trying: bool,
-    /// The resources of the subschemas that are being applied, outermost first.
+    /// The dynamic scope of JSON Schema: the schema resources being applied, outermost first. Dynamic references are resolved against it.
     scope: Vec<usize>,
-    /// How many `type`, `const` and `enum` rules have passed: a measure of how close a failed attempt came.
+    /// The number of `type`, `const` and `enum` checks that have passed, used to find which failed alternative of a schema came closest
+    /// to matching.
     pub types_matched: usize,
 }
 
@@ -61,7 +62,7 @@ impl Checker<'_> {
         if holds { Ok(()) } else { Err(Failure::Invalid((!self.is_trying).then(explain))) }
     }
 
-    /// Applies a subschema. If it passes, what it evaluated is added to `outer`.
+    /// Validates a value against a subschema. On success, the items or properties that it evaluated are marked in `outer`.
     pub fn node(&mut self, id: NodeId, value: &Value, outer: &mut Evaluated) -> Checked {
         self.budget.descend()?;
         let node = &self.validator.nodes[id];
@@ -132,7 +133,7 @@ impl Checker<'_> {
         }
     }
 
-    /// `anyOf` and `oneOf`. If no subschema fits, the explanation is that of the one that came closest.
+    /// Validates `anyOf` or `oneOf`. If no subschema matches, reports the error of the closest match.
     fn alternatives(
         &mut self,
         combinator: Combinator,

@@ -21,7 +21,7 @@ const BASE_STEPS: usize = 128 << 10;
 pub fn compile(text: &str, dependencies: &[Dependency<'_>]) -> Result<Validator, SchemaError> {
     let (document, documents) = (parse_document(text)?, parse_dependencies(dependencies)?);
     let (resolver, root) = Resolver::new(&document, &documents)?;
-    // A short pattern can expand to a long program, so the budget and with it the memory follow the size of the text.
+    // Scale the compilation budget with the schema's size to bound memory, because a short regex can compile to a large program.
     let text_bytes = text.len() + dependencies.iter().map(|dependency| dependency.text.len()).sum::<usize>();
     let budget = Budget::new((BASE_STEPS + 16 * text_bytes).min(MAX_STEPS));
     let mut compiler = Compiler {
@@ -89,7 +89,8 @@ impl<'a> Compiler<'a> {
         id
     }
 
-    /// Any resource that validation passes through can supply the target of a dynamic reference.
+    /// Queues the referenced dynamic anchors of every schema resource for compilation, because any resource in the dynamic scope can
+    /// supply the target of a `$dynamicRef`.
     fn schedule_dynamic_anchors(&mut self) -> Result<(), Exhausted> {
         self.budget.spend(self.resources.len() * self.anchors.len())?;
         let resources = self.resources.clone();
@@ -115,7 +116,7 @@ struct Keywords<'c, 'a> {
 }
 
 impl<'a> Keywords<'_, 'a> {
-    /// A keyword, if the schema's draft has it.
+    /// The value of a JSON Schema keyword; `None` if it is absent, or not defined in the schema's draft version.
     fn get(&self, keyword: &str) -> Option<&'a Value> {
         let (first, last) = match keyword {
             "const" | "contains" | "propertyNames" => (Draft::V6, Draft::V2020),
@@ -153,7 +154,7 @@ impl<'a> Keywords<'_, 'a> {
         if *self.at.value == Value::Bool(false) {
             return Ok(vec![Rule::Nothing]);
         }
-        // Up to draft 7 the keywords beside a `$ref` are ignored.
+        // Up to JSON Schema draft 7, the sibling keywords of a `$ref` are ignored.
         if self.at.draft < Draft::V2019 && self.get("$ref").and_then(Value::as_str).is_some() {
             self.references()?;
             return Ok(self.rules);
@@ -207,7 +208,8 @@ impl<'a> Keywords<'_, 'a> {
                 types: list.iter().fold(Types::default(), |types, value| types | Types::of(value)),
                 description: format!("{before}{}{after}", first.join(", ")),
             };
-            // Charge for the size of the `enum` values: a `$ref` can point into a value, so the same text can be part of many lists.
+            // Count the size of the `enum` values against the compiler's work limit. A `$ref` can point inside a value, so the same text
+            // could be copied into many `enum` lists.
             self.compiler
                 .budget
                 .spend(values.strings.iter().chain(&values.others).map(String::len).sum::<usize>() / 8)?;
@@ -217,7 +219,7 @@ impl<'a> Keywords<'_, 'a> {
     }
 
     fn numbers(&mut self) {
-        // In draft 4 the exclusive keywords are flags.
+        // In draft 4, `exclusiveMinimum` and `exclusiveMaximum` are booleans that modify `minimum` and `maximum`.
         let flagged = |keyword, yes, no| if self.get(keyword) == Some(&Value::Bool(true)) { yes } else { no };
         for (keyword, relation) in [
             ("minimum", flagged("exclusiveMinimum", Relation::Above, Relation::AtLeast)),

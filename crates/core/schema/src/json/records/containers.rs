@@ -99,7 +99,7 @@ impl Checker<'_> {
         Ok(())
     }
 
-    /// Returns whether any subschema applied to the member.
+    /// Validates one object property against the subschemas that apply to its name. Returns whether any applied.
     fn member(&mut self, properties: &Properties, name: &str, value: &Value) -> Checked<bool> {
         self.budget.spend_on_text(name.len())?;
         let mut is_covered = false;

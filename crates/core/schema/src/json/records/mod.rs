@@ -1,10 +1,10 @@
 //! Validates records against a JSON Schema of draft 4 to 2020-12.
 //!
-//! This is our own code and not the crate `jsonschema`, which has no limit on its work (`allOf` over `$ref` can take
-//! exponential time) and turns on features of `regex` that would change the broker's own patterns. The graph for
-//! compatibility cannot serve either: it leaves out what Confluent does not compare.
+//! JSON Schema validation does not use the crate `jsonschema`, which has no work limit (`allOf` over `$ref` can take exponential time)
+//! and enables `regex` features that would change the broker's own patterns. Nor does it reuse the compatibility checker's schema graph,
+//! which omits the keywords that Confluent does not compare.
 //!
-//! `format` and the `content` keywords are annotations, and a `$ref` to a meta-schema accepts every value.
+//! Validation does not enforce JSON Schema's `format` and `content*` keywords, and a `$ref` to a meta-schema accepts every value.
 
 mod check;
 mod compile;
@@ -35,7 +35,8 @@ pub(crate) struct Validator {
     nodes: Vec<Node>,
     /// The targets of dynamic references, by resource and anchor. `$recursiveAnchor` is the empty anchor.
     dynamic_anchors: BTreeMap<(usize, usize), NodeId>,
-    /// Whether a subschema needs to know which members and items the others have evaluated.
+    /// Whether the schema uses `unevaluatedProperties` or `unevaluatedItems`, so that validation must track what each subschema has
+    /// evaluated.
     has_unevaluated: bool,
     title: Option<String>,
 }
@@ -132,7 +133,7 @@ struct Properties {
     additional: Option<NodeId>,
 }
 
-/// A text that is equal for equal values: the order of members and the notation of numbers do not matter.
+/// A canonical string for comparing JSON values, independent of object member order and number notation.
 fn key(value: &Value) -> String {
     fn append(value: &Value, out: &mut String) -> std::fmt::Result {
         match value {
@@ -175,7 +176,7 @@ impl Validator {
             .collect()
     }
 
-    /// The rules of some subschemas and of those that they refer to or combine.
+    /// Collects the validation rules of the `pending` subschemas, following references, combinations and conditional branches.
     fn rules_from(&self, mut pending: Vec<NodeId>) -> Vec<&Rule> {
         let (mut seen, mut rules) = (BTreeSet::new(), Vec::new());
         while let Some(id) = pending.pop().filter(|_| seen.len() < MAX_SUBSCHEMAS_PER_COLUMN) {
@@ -191,7 +192,7 @@ impl Validator {
         rules
     }
 
-    /// The JSON types that some subschemas allow; `None` if they name none.
+    /// The union of the JSON types that the given subschemas declare with `type`, `enum` or `const`; `None` if they declare none.
     pub(crate) fn declared_types(&self, schemas: Vec<NodeId>) -> Option<Types> {
         let declared = self.rules_from(schemas).into_iter().filter_map(|rule| match rule {
             Rule::Type(types) => Some(*types),
@@ -213,8 +214,8 @@ impl Fields for Validator {
         names.into_iter().map(String::as_str).collect()
     }
 
-    /// Looks up the property for a column. Any name is accepted, because validation checks additional properties. A property without a
-    /// type is text.
+    /// Looks up the JSON Schema property for a CSV column name. Undeclared names are accepted here, because validation checks them later.
+    /// A property without a type is treated as a string.
     fn field(&self, owner: NodeId, name: &str) -> Option<FieldInfo> {
         let mut schemas: Vec<NodeId> =
             self.properties(owner).filter_map(|it| it.named.get(name).copied()).collect();

@@ -95,7 +95,7 @@ impl Checker<'_> {
     }
 }
 
-/// About the length of a value's JSON.
+/// The approximate length of a value's JSON text, in bytes.
 fn text_bytes(value: &Value) -> usize {
     2 + match value {
         Value::Null | Value::Bool(_) => 2,

@@ -1,4 +1,4 @@
-//! From a descriptor to declarations. Map fields stay repeated fields of their entry types, as with Confluent.
+//! Converts a `FileDescriptorProto` to the `.proto` syntax tree. Map fields stay repeated fields of their entry types, as with Confluent.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -81,7 +81,7 @@ fn message_without_nested_messages(descriptor: &Fields<'_>, is_proto3: bool) -> 
     };
     descriptor.messages(2, |descriptor| {
         let field = field(descriptor, is_proto3)?;
-        // The oneof of a proto3 `optional` field exists only in descriptors.
+        // Ignore the synthetic oneof of a proto3 `optional` field, which exists only in descriptors.
         match descriptor.varint(9).filter(|_| !descriptor.flag(17)) {
             Some(index) => {
                 let oneof = usize::try_from(index).ok().and_then(|index| message.oneofs.get_mut(index));

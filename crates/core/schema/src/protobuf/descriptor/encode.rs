@@ -1,5 +1,5 @@
-//! From declarations to a descriptor. As with Confluent, the file is named `default`, type names stay as they are
-//! written, and a field without a label has none.
+//! Converts the `.proto` syntax tree to a `FileDescriptorProto`. As with Confluent, the file is named `default`, type names stay as
+//! written, and no label is added to a field without one.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ pub fn encode(schema: &ProtobufSchema) -> Result<String, SchemaError> {
     let mut writer = Writer::named("default");
     file.package.iter().for_each(|package| writer.string(2, package));
     file.syntax.iter().for_each(|syntax| writer.string(12, syntax.name()));
-    // A client cannot load a descriptor with an import that the registry does not have.
+    // Omit imports that the registry cannot supply, because a client could not load a descriptor that lists them.
     let referenced: BTreeSet<&String> = schema.dependencies.iter().map(|(path, _)| path).collect();
     let imports = file
         .imports
@@ -165,7 +165,8 @@ impl Encoder<'_> {
         Ok(writer)
     }
 
-    /// Returns the field of a group, and adds its type to the field `types` of `owner`.
+    /// Returns the field descriptor of a proto2 group, and adds the group's message type to the descriptor `owner` under field number
+    /// `types`.
     fn group(
         &mut self,
         scope: &str,
@@ -182,7 +183,8 @@ impl Encoder<'_> {
         Ok(writer)
     }
 
-    /// Adds the extensions to the field `number` of `owner`, and the types of their groups to its field `types`.
+    /// Adds extension fields to the descriptor `owner` under field number `number`, and the message types of their groups under field
+    /// number `types`.
     fn extends(
         &mut self,
         scope: &str,
@@ -194,7 +196,7 @@ impl Encoder<'_> {
         for extend in extends {
             let mut writers = Vec::new();
             for field in &extend.fields {
-                // An extension cannot be a map, so there is no entry type to keep.
+                // Pass a throwaway writer for map entry types, because an extension field cannot be a map.
                 writers.push(self.field(scope, field, field.label, &mut Writer::default())?);
             }
             for group in &extend.groups {

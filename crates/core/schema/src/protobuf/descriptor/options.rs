@@ -1,13 +1,13 @@
-//! Options between their text and their descriptor messages, by one table for both directions.
+//! Converts Protobuf options between `.proto` text and descriptor messages, using one table for both directions.
 
 use super::wire::{Fields, Malformed, Writer};
 use crate::protobuf::ast::{OptionValue, ProtoOption, standard_option};
 
-/// The options of one kind of declaration.
+/// The Protobuf options that are defined for one kind of declaration, such as a file, message or field.
 pub struct Table {
     /// The name, field number and type of each standard option, in the order in which Confluent prints them.
     standard: &'static [(&'static str, u64, Type)],
-    /// The name of the option with Confluent's `Meta`.
+    /// The name of the Protobuf option that holds Confluent's metadata for this kind of element, such as `confluent.field_meta`.
     meta: Option<&'static str>,
 }
 
@@ -176,7 +176,7 @@ fn decode_meta(meta: &Fields<'_>) -> Result<Vec<(String, OptionValue)>, Malforme
     };
     let params = meta.messages(2, |param| {
         let key = param.string(1).unwrap_or_default();
-        // Confluent prints the parameters of a decimal with the value first.
+        // Put `value` before `key` for a decimal's `precision` and `scale` parameters, to match Confluent's output.
         let is_reversed = key == "precision" || key == "scale";
         let mut entries = vec![entry("key", key), entry("value", param.string(2).unwrap_or_default())];
         entries.rotate_left(usize::from(is_reversed));

@@ -48,7 +48,7 @@ impl<'a> Fields<'a> {
         self.varints.iter().rev().find(|(it, _)| *it == number).map(|(_, value)| *value)
     }
 
-    /// A repeated field, packed or not.
+    /// Reads the values of a repeated varint field, whether packed or unpacked.
     pub fn varints(&self, number: u64) -> Result<Vec<u64>, Malformed> {
         let mut values: Vec<u64> =
             self.varints.iter().filter(|(it, _)| *it == number).map(|(_, value)| *value).collect();
@@ -86,7 +86,7 @@ impl<'a> Fields<'a> {
         number: u64,
         mut convert: impl FnMut(&Self) -> Result<T, E>,
     ) -> Result<Vec<T>, E> {
-        // Nested messages recurse through here, and `collect` takes kilobytes of stack a level in a debug build.
+        // Use a loop instead of `collect`, which takes kilobytes of stack per nested message in a debug build.
         let mut converted = Vec::new();
         for bytes in self.slices(number) {
             converted.push(convert(&Self::read(bytes)?)?);

@@ -39,7 +39,8 @@ pub fn check_message(messages: &Messages, id: MessageId, bytes: &[u8], depth: us
     }
 }
 
-/// Google's parsers keep a value of the wrong wire type as an unknown field, so its content would be lost unnoticed.
+/// Validates one field value. A wrong wire type is an error, because Google's parsers would treat the value as an unknown field and
+/// silently lose it.
 fn check_value(
     messages: &Messages,
     field: &Field,

@@ -1,5 +1,5 @@
-//! From declarations to [`Messages`]. Messages go through a queue, so only the well-known types that a schema uses
-//! are kept. Of two fields with one number the first counts.
+//! Compiles `.proto` declarations into [`Messages`]. Messages are compiled on demand from a queue, so only the well-known types that a
+//! schema uses are kept. If two fields have the same number, the first wins.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +41,7 @@ pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaE
             compiler.extensions.entry(extendee).or_default().push((scope, extend, *is_proto3));
         }
     }
-    // An `Any` can hold a type that no field names.
+    // Also compile types that no field refers to, because an `Any` can hold them.
     for (name, declared) in &index.types {
         if !declared.is_well_known || Special::of(name).is_some() {
             compiler.kind_of(name, *declared);
@@ -139,8 +139,8 @@ impl<'a> Index<'a> {
             }
             self.add_extends(&name, &message.extends, declared.is_proto3)?;
         }
-        // A later definition replaces an earlier one, except for well-known types with a special JSON mapping, which depends on their
-        // fields.
+        // Let a later type definition replace an earlier one, but never override a well-known type whose special JSON mapping depends on
+        // its fields.
         if declared.is_well_known || Special::of(&name).is_none() {
             self.types.insert(name, declared);
         }
@@ -283,8 +283,8 @@ impl<'a> Compiler<'a> {
         })
     }
 
-    /// A schema that came from a descriptor has a repeated entry type in place of `map<,>`. Returns that type's name
-    /// and the types of its key and value.
+    /// Returns the name, key type and value type of an explicit map entry message. Schemas converted from descriptors use a repeated
+    /// entry message instead of `map<,>`.
     fn declared_entry(
         &mut self,
         scope: &str,
@@ -346,8 +346,8 @@ fn message_of(full_name: &str, mut fields: Vec<Field>) -> Message {
     }
 }
 
-/// Returns the positions by name. A registry accepts fields with the same name or JSON name, which JSON could not tell
-/// apart: a repeated name gets the field's number, and a JSON name that is taken becomes the declared name.
+/// Gives the fields unique JSON names and returns their indexes by name, because a registry accepts duplicate names. A duplicate declared
+/// name gets the field number, and a duplicate JSON name falls back to the declared name.
 fn assign_names(fields: &mut [Field]) -> BTreeMap<String, usize> {
     let mut by_name = BTreeMap::new();
     for (position, field) in fields.iter_mut().enumerate() {

@@ -25,7 +25,7 @@ pub struct ProtobufField {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProtobufLabel {
-    /// The default value cannot be told from an absent field.
+    /// A field with implicit presence: its default value is indistinguishable from an absent field.
     Implicit,
     /// A field with explicit presence: optional, required, a member of a oneof, or a message.
     Optional,
@@ -54,7 +54,7 @@ pub enum ProtobufType {
     Bytes,
     /// An enum, with the first declared name of each number.
     Enum(Vec<(i32, String)>),
-    /// A message or a group: a position among the messages.
+    /// A message or group type, given by its index in the schema's list of messages.
     Message(usize),
     /// A type that is not defined.
     Other,

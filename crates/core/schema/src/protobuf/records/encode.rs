@@ -1,4 +1,4 @@
-//! From JSON to a record. Fields are written in the order of their numbers, as generated code does.
+//! Encodes JSON as a Protobuf record. Fields are written in field number order, as generated code does.
 
 use std::collections::BTreeMap;
 
@@ -131,7 +131,8 @@ impl Encoder<'_> {
         self.occurrence(&entry.fields[1], value, out, depth)
     }
 
-    /// Writes a tag and one value, unless that is an implicit default.
+    /// Encodes one value of a Protobuf field with its tag. Writes nothing if the field has implicit presence and the value is its
+    /// default.
     fn occurrence(self, field: &Field, value: &Value, out: &mut Vec<u8>, depth: usize) -> Walked {
         let is_implicit = field.cardinality == Cardinality::Implicit;
         match &field.kind {

@@ -1,7 +1,7 @@
 //! Applies an edit of a record's JSON to its bytes, as a three-way merge.
 //!
-//! JSON lacks unknown fields, and the bytes of strings that are not UTF-8. So the JSON is encoded with and without the edit, and
-//! each field in which those two agree is copied from the original.
+//! A record's JSON omits unknown Protobuf fields and the bytes of strings that are not UTF-8. To preserve them, the JSON is encoded with
+//! and without the edit, and each field that is equal in both is copied from the original bytes.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -11,7 +11,7 @@ use super::{Cardinality, Kind, MessageId, Messages};
 use crate::binary::write_varint;
 use crate::record::{Walked, stop};
 
-/// A message or a field, as stored and as encoded from its JSON.
+/// Three encodings of a Protobuf message or field: the original bytes, and those re-encoded from its unedited and its edited JSON.
 #[derive(Clone, Copy)]
 pub struct Versions<T> {
     pub original: T,
@@ -127,7 +127,8 @@ fn merge_nested(
     Ok(())
 }
 
-/// Appends the items of a repeated field or a map. Changed items correspond to the remaining old ones in order.
+/// Writes the items of an edited repeated or map field to `out`. Unchanged items are matched to their originals first; changed items are
+/// then paired with the remaining originals in order.
 fn merge_items(
     messages: &Messages,
     kind: &Kind,

@@ -1,7 +1,7 @@
 //! Records in Protobuf's wire format, and the JSON mapping of proto3.
 //!
-//! This is our own code and not `prost-reflect`, which builds a tree in order to validate and follows `Any` inside
-//! `Any` without a limit, so that a record could overflow the stack.
+//! The crate `prost-reflect` is not used: it builds a whole message tree to validate a record, and follows nested `Any` values without a
+//! depth limit, so a record could overflow the stack.
 
 mod check;
 mod compile;
@@ -30,7 +30,7 @@ pub(crate) use merge::{Versions, merge};
 pub(crate) use outline::outline;
 pub(crate) use print::to_json;
 
-/// A position in [`Messages::messages`].
+/// Identifies a Protobuf message type by its index in [`Messages::messages`].
 pub(crate) type MessageId = usize;
 
 /// The messages of a schema and of its references, with all type names resolved.
@@ -56,11 +56,11 @@ struct Message {
     /// The positions of the fields that are not written if they have their default value.
     implicit: Vec<usize>,
     oneof_names: Vec<String>,
-    /// Whether a nested message may be encoded as a group. The text that is stored for a descriptor shows proto2 groups, and
-    /// delimited fields of editions, as plain messages.
+    /// Whether a nested message may use Protobuf's group wire encoding. This is needed because schema text generated from a descriptor
+    /// shows proto2 groups and delimited fields of editions as ordinary messages.
     allows_groups: bool,
     special: Option<Special>,
-    /// For a message of the schema's own file: the message around it, and its index there.
+    /// The enclosing message, if any, and this message's index among its siblings. `None` for a message from an imported file.
     place: Option<(Option<MessageId>, usize)>,
     nested: Vec<MessageId>,
 }
@@ -80,7 +80,7 @@ struct Field {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Cardinality {
-    /// The default value cannot be told from an absent field.
+    /// A field with implicit presence: its default value is indistinguishable from an absent field.
     Implicit,
     Optional,
     Required,
@@ -97,7 +97,7 @@ enum Kind {
     Float,
     Double,
     Bool,
-    /// Only proto3 requires UTF-8.
+    /// A string field. Its UTF-8 encoding is validated only in proto3.
     String {
         is_checked: bool,
     },
@@ -129,7 +129,7 @@ struct Enum {
     /// The first declared name of each enum number.
     names: BTreeMap<i32, String>,
     numbers: BTreeMap<String, i32>,
-    /// The enums of proto2 have no values but the declared ones.
+    /// Whether the enum allows only its declared values, as proto2 enums do.
     is_closed: bool,
 }
 

@@ -22,7 +22,7 @@ fn message(messages: &Messages, id: MessageId, outliner: &mut Outliner) -> Optio
                     || OutlineField { type_name: field_type(messages, field), ..OutlineField::default() };
                 let member =
                     outliner.field(&field.name, describe, |outliner| example(messages, field, outliner))?;
-                // A record has one field of each oneof.
+                // Include only the first field of each oneof in the example, because a record can set only one.
                 let is_first = field.oneof.is_none_or(|oneof| !oneofs.contains(&oneof));
                 oneofs.extend(field.oneof);
                 is_first.then_some(member)

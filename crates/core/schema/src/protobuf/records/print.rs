@@ -33,7 +33,7 @@ pub fn to_json(
 /// The values of the fields that are set, by their position in the message.
 type Values<'a> = BTreeMap<usize, Vec<Raw<'a>>>;
 
-/// Reads the checked `parts` of a message, which are merged.
+/// Collects the field values of a message by merging its already validated occurrences (`parts`).
 fn read_values<'a>(message: &Message, parts: &[Raw<'a>]) -> Walked<Values<'a>> {
     let (mut values, mut oneofs) = (Values::new(), BTreeMap::new());
     for mut rest in parts.iter().map(|part| part.bytes) {

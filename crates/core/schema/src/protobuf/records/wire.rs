@@ -25,7 +25,7 @@ impl Kind {
 }
 
 impl Integer {
-    /// As in Google's parsers, a varint that is too long for 32 bits is truncated.
+    /// Decodes an integer from its wire value. As in Google's parsers, a varint that overflows a 32-bit type is truncated.
     pub fn decode(self, bits: u64) -> i128 {
         let bits = if self.is_64_bits { bits } else { bits & u64::from(u32::MAX) };
         match (self.encoding, self.is_signed, self.is_64_bits) {
@@ -50,7 +50,7 @@ pub fn read_tag(rest: &mut &[u8]) -> Walked<(u64, WireType)> {
     Ok(tag)
 }
 
-/// The value after a tag. `depth` is that of the message around it.
+/// Reads the value that follows a field tag. `depth` is the nesting depth of the enclosing message.
 pub fn read_value<'a>(
     rest: &mut &'a [u8],
     number: u64,

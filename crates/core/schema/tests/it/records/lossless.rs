@@ -46,7 +46,8 @@ fn an_avro_edit_that_would_change_more_than_it_names_is_refused() {
     assert_eq!(edit(&events, &moved, r#"{"id":"x","to":2}"#), Ok(vec![8, 2, b'x', 4]));
     assert!(edit(&events, &moved, r#"{"id":"x"}"#).is_err_and(|it| it.contains("from 'Moved' to 'Named'")));
     assert_eq!(edit(&events, &moved, r#"{"Named":{"id":"x"}}"#), Ok(vec![6, 2, b'x']));
-    // This decimal exceeds its precision, so it is printed as its bytes, which look like digits.
+    // The decimal with the bytes `12` exceeds its precision, so its JSON is the raw string "12", which would be re-encoded as the
+    // number 12. The edit must be rejected.
     let decimals =
         codec(Avro, r#"{"type":"array","items":{"type":"bytes","logicalType":"decimal","precision":2}}"#);
     assert!(
@@ -55,7 +56,7 @@ fn an_avro_edit_that_would_change_more_than_it_names_is_refused() {
     );
 }
 
-/// Few names and values, so that the branches of unions often overlap.
+/// The strings used as random names and values. There are few, so that a value often matches several branches of a union.
 const TEXTS: [&str; 7] = ["a", "long", "map", "N1", "N2", "NaN", "1970-01-02"];
 
 fn random_type(random: &mut Random, depth: usize, count: &mut usize) -> Value {
@@ -91,7 +92,7 @@ fn random_type(random: &mut Random, depth: usize, count: &mut usize) -> Value {
     branches.into()
 }
 
-/// Writes the binary encoding without the codec. Every number fits one byte.
+/// Writes a random union value in Avro's binary encoding, independently of the codec under test. Every number fits into one byte.
 fn write_random(random: &mut Random, union: &Value, out: &mut Vec<u8>) {
     let write_text =
         |text: &str, out: &mut Vec<u8>| out.extend([2 * text.len() as u8].into_iter().chain(text.bytes()));

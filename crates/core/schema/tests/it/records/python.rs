@@ -7,7 +7,8 @@ use serde_json::Value;
 use super::{codec, from_hex, from_json, to_json};
 use crate::testdata;
 
-/// The rows of a schema in `testdata`, each with its record.
+/// Loads the test cases for one schema from the Python client's recorded output. Returns the schema's codec, and each JSON line with its
+/// encoded record.
 pub fn rows(schema: &str) -> (RecordCodec, Vec<(Value, Vec<u8>)>) {
     let text = match std::env::var("HEADWATER_PYTHON_RECORDS") {
         Ok(path) => std::fs::read_to_string(path).expect("the file of records is readable"),
@@ -21,7 +22,8 @@ pub fn rows(schema: &str) -> (RecordCodec, Vec<(Value, Vec<u8>)>) {
     (codec(kind, &testdata(schema)), rows)
 }
 
-/// A `float` can have two shortest texts, such as 454855.12 and 454855.13, and Python chooses the other one.
+/// Rounds the `float` fields to 32 bits for comparison. A float can have two shortest decimal forms, such as 454855.12 and 454855.13, and
+/// Python and this crate choose differently.
 fn with_exact_floats(value: Value) -> Value {
     let member = |(name, value): (String, Value)| match value.as_f64() {
         Some(number) if name == "aFloat" || name == "a_float" => (name, f64::from(number as f32).into()),
@@ -54,7 +56,7 @@ fn protobuf_records_convert_as_in_python() {
                 let mut encoded =
                     from_json(&codec, &written.to_string()).unwrap_or_else(|error| panic!("{error}: {row}"));
                 assert_eq!(&parsed(&encoded), json, "{row}");
-                // The order of a map's entries is not defined.
+                // Compare the sorted bytes, because the order of a Protobuf map's entries is undefined.
                 encoded.sort_unstable();
                 expected.sort_unstable();
                 assert_eq!(encoded, expected, "{row}");
@@ -70,7 +72,7 @@ fn avro_records_with_logical_types_convert_as_in_python() {
         assert_eq!(to_json(&codec, &record).as_deref(), Ok(row["json"].as_str().expect("text")));
         let written = row.get("written").unwrap_or(&row["json"]).as_str().expect("text");
         let encoded = from_json(&codec, written).unwrap_or_else(|error| panic!("{error}: {row}"));
-        // `fastavro` writes some negative decimals with a byte more than they need.
+        // Allow a difference of one byte, because `fastavro` writes some negative decimals with a redundant byte.
         assert!(
             encoded == record || encoded.len() + 1 == record.len() && written.contains(r#""amount":-"#),
             "{row}"

@@ -5,7 +5,7 @@ use headwater_schema::{DecimalSeparator, RecordCodec};
 
 use super::{briefly, codec, to_json};
 
-/// The header and the rows have `|` between their cells.
+/// Encodes each row and compares it with the expected result. Cells in the header and the rows are separated by `|`.
 #[track_caller]
 fn assert_rows(codec: &RecordCodec, header: &str, cases: &[(&str, &str)]) {
     for (row, expected) in cases {

@@ -1,4 +1,4 @@
-//! Aggregates that keep values.
+//! SQL aggregate functions whose state is a collection of input values, such as TOPK and LATEST_BY_OFFSET.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use crate::value::Value;
 
 /// The maximum number of values in an aggregate's state, which must fit into one changelog record.
 pub(super) const MAX_VALUES: usize = 1_000;
-/// The `k` of TOPK and the `count` of LATEST_BY_OFFSET.
+/// The upper limit for the `k` argument of TOPK and the `count` argument of LATEST_BY_OFFSET.
 const MAX_COUNT: i64 = 10_000;
 
 fn slice(state: &Value) -> &[Value] {

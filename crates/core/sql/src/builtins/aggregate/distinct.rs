@@ -27,7 +27,7 @@ impl CountDistinct {
     fn insert(&self, state: &mut Value, value: &Value) {
         let is_large =
             self.max_exact < usize::MAX && internal::max_size(std::slice::from_ref(value)) > MAX_KEPT_BYTES;
-        // State written with plan format 1 contains large values instead of their hashes.
+        // Store a large value as its hash, unless the set already has the full value, as state written with plan format 1 can.
         if is_large && !state.as_map().is_some_and(|set| set.contains_key(value)) {
             self.insert_entry(state, &Value::BigInt(hash(value).cast_signed()), &true.into());
         } else {
@@ -110,7 +110,7 @@ impl Aggregator for CountDistinct {
             (REGISTERS as f64, registers.iter().filter(|register| **register == 0).count() as f64);
         let harmonic: f64 = registers.iter().map(|register| 1.0 / (1_u64 << register) as f64).sum();
         let estimate = 0.7213 / (1.0 + 1.079 / size) * size * size / harmonic;
-        // Linear counting is more accurate than HyperLogLog while many registers are empty.
+        // Use linear counting while many registers are empty, because it is then more accurate than the HyperLogLog estimate.
         let estimate =
             if estimate <= 3.0 * size && empty > 0.0 { size * (size / empty).ln() } else { estimate };
         Value::BigInt(estimate.round() as i64)

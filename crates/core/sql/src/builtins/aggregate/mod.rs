@@ -1,4 +1,5 @@
-//! The aggregate functions. A state is a [`Value`], so that stores can keep it; its shape is part of the plan's version.
+//! The SQL aggregate functions. Each keeps its accumulator as a [`Value`], so that state stores can persist it. Changing an accumulator's
+//! layout requires a new query plan version.
 
 mod collect;
 mod distinct;
@@ -19,7 +20,7 @@ use unbounded::Percentile;
 
 pub(crate) use unbounded::without_limit;
 
-/// An aggregate function at one place in a query. Its methods also get NULL arguments.
+/// The implementation of one aggregate function call in a query. NULL arguments are passed to its methods too.
 pub trait Aggregator: Send + Sync {
     /// The aggregate's state before the first row.
     fn initial(&self) -> Value;

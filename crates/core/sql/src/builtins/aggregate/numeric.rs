@@ -127,9 +127,9 @@ pub(super) enum Statistic {
     Correlation,
 }
 
-/// The state has the count, the sums of x and y, and the sums of the products of their deviations from the means: xx, yy and xy.
-/// Those are combined by Chan's formula, which does not lose the digits that a sum of squares would. A statistic keeps only the
-/// numbers that it needs.
+/// The aggregator for statistics such as variance and correlation. Its state has the count, the sums of x and y, and the sums of products
+/// of their deviations from the means (xx, yy, xy). States are combined with Chan's formula, which avoids the precision loss of a sum of
+/// squares. Each statistic stores only the numbers that it needs.
 pub(super) struct Moments(pub Statistic);
 
 /// The state of a statistic: the count, then the sums x, xx, y, yy and xy as defined at [`Moments`].

@@ -8,7 +8,8 @@ use crate::builtins::Call;
 use crate::error::ValueError;
 use crate::value::Value;
 
-/// The variant of a function that has no limit on its values.
+/// The variant of an aggregate function, such as COLLECT_LIST, that keeps an unlimited number of values; `None` if there is no such
+/// variant.
 pub(crate) fn without_limit(name: &str) -> Option<Box<dyn Aggregator>> {
     Some(match name {
         "COLLECT_LIST" => Box::new(Collect { distinct: false, max_values: usize::MAX }),

@@ -124,7 +124,7 @@ fn uuid(call: &Call<'_>) -> Result<Bound, String> {
         let bits = match args.first().and_then(Value::as_bytes).map(<[u8; 16]>::try_from) {
             Some(Ok(bytes)) => u128::from_be_bytes(bytes),
             Some(Err(_)) => return Ok(Value::Null),
-            // A random UUID: version 4, variant 2.
+            // Without an argument, generate a random UUID and set its version 4 and variant bits.
             None => {
                 (u128::from(host.random() & !0xf000 | 0x4000) << 64)
                     | u128::from(host.random() >> 2 | 1 << 63)

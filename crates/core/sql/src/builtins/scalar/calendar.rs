@@ -63,7 +63,7 @@ fn part(field: &str, ms: i64) -> Option<i64> {
         "YEAR" => year,
         "QUARTER" => (month + 2) / 3,
         "MONTH" => month,
-        // A week belongs to the year of its Thursday.
+        // Compute the ISO 8601 week number from the week's Thursday, which determines the year that the week belongs to.
         "WEEK" => day_of_year(days - weekday(days) + 3)? / 7 + 1,
         "DAY" => day,
         "DOW" => (weekday(days) + 1) % 7,

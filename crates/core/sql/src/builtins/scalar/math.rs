@@ -110,7 +110,7 @@ fn rounded(args: &[Value], mode: RoundingMode, of_double: fn(f64) -> f64) -> Out
         }
         (Value::Double(number), 1) => (of_double(*number) as i64).into(),
         (Value::Double(number), _) => {
-            // The digits as they are printed are rounded, not the binary fraction.
+            // Round the double's printed decimal form, not its exact binary value.
             let digits: BigDecimal = format!("{number:e}")
                 .parse()
                 .map_err(|_| ValueError::argument(format!("{number} cannot be rounded.")))?;

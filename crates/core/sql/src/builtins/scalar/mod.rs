@@ -57,7 +57,8 @@ fn check_size(bytes: usize) -> Result<(), ValueError> {
     }
 }
 
-/// An argument that has to be compiled, such as a pattern. A constant is compiled once, and refuses the statement if it is invalid.
+/// A function argument that must be compiled before use, such as a regex. A constant argument is compiled once; if it is invalid, the
+/// statement is rejected.
 struct Compiled<T> {
     index: usize,
     compile: fn(&str) -> Result<T, String>,

@@ -68,7 +68,7 @@ fn units(text: &str) -> Vec<u16> {
     text.encode_utf16().collect()
 }
 
-/// Half of a surrogate pair becomes `?`, as when Java writes it.
+/// Builds a string from UTF-16 code units. An unpaired surrogate becomes `?`, as in Java's encoders.
 fn from_units(units: &[u16]) -> Value {
     char::decode_utf16(units.iter().copied()).map(|it| it.unwrap_or('?')).collect::<String>().into()
 }
@@ -216,7 +216,7 @@ fn replace(args: &[Value]) -> Outcome {
     Ok(whole.replace(old, new).into())
 }
 
-/// An array of at most [`MAX_ELEMENTS`].
+/// Collects items into an array value, and fails if there are more than [`MAX_ELEMENTS`].
 pub(super) fn bounded_array<T: Into<Value>>(items: impl Iterator<Item = T>) -> Outcome {
     let items: Vec<Value> = items.take(MAX_ELEMENTS + 1).map(Into::into).collect();
     match items.len() <= MAX_ELEMENTS {

@@ -1,4 +1,5 @@
-//! Functions of URLs. As in Java's `URI`, nothing is normalized and a relative reference is valid; URL libraries do neither.
+//! SQL functions for URLs. They follow Java's `URI`, which accepts relative references and does not normalize, unlike the usual URL
+//! libraries.
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use super::registry::Expansion;
 use crate::types::{Field, Type};
 
-/// The name that ksqlDB gives its records. Existing subjects accept no other as compatible.
+/// The Avro record name that ksqlDB uses. Schemas need this name to be compatible with subjects that ksqlDB has registered.
 pub(super) const DEFAULT_NAME: &str = "io.confluent.ksql.avro_schemas.KsqlDataSourceSchema";
 
 pub(crate) struct Layout {
@@ -20,7 +20,8 @@ pub(crate) struct Layout {
 enum Node {
     Null,
     Boolean,
-    /// An int or a long, as INTEGER, BIGINT, DATE, TIME or TIMESTAMP, with the units in a millisecond.
+    /// An Avro int or long. Holds its SQL type (INTEGER, BIGINT, DATE, TIME or TIMESTAMP) and the number of its time units per
+    /// millisecond.
     Integer(Type, i64),
     Float,
     Double,
@@ -65,7 +66,7 @@ impl Layout {
         self.to_type(self.root, expansion)
     }
 
-    /// A union of several types is a struct with a field for each, as in Kafka Connect.
+    /// Converts an Avro type to a SQL type. As in Kafka Connect, a union of several types becomes a struct with a field for each.
     fn to_type(&self, id: usize, expansion: &mut Expansion) -> Option<Type> {
         expansion.expand(id, |expansion| {
             let mut of = |id: usize| self.to_type(id, expansion);
@@ -144,7 +145,8 @@ fn node(avro: AvroType<'_>) -> Node {
     }
 }
 
-/// The schema that Kafka Connect would make: every field may be null, and a map is a list of entries because its keys may be.
+/// Derives the Avro schema that Kafka Connect would generate: every field is nullable, and a map is a list of entries because its keys
+/// are nullable.
 pub(super) fn derive(ty: &Type, name: &str) -> Result<String, String> {
     let nullable = |ty: &Type, name: &str| Ok::<_, String>(format!(r#"["null",{}]"#, derive(ty, name)?));
     let record = |fields: &[Field], name: &str, extra: &str| {

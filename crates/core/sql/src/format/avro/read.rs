@@ -13,14 +13,14 @@ use crate::value::{Outcome, Row, Value};
 struct Reader<'a> {
     layout: &'a Layout,
     input: avro::Reader<'a>,
-    /// Whether the current column is only checked, so that its strings need not be copied.
+    /// Whether the query does not use the current column. It is then only validated, and its strings are not copied.
     is_unwanted: bool,
 }
 
 impl Layout {
     /// Decodes an Avro record. A top-level field whose entry in `wanted` is false gets an unspecified value.
     pub fn read(&self, bytes: &[u8], ty: &Type, wanted: &[bool]) -> Outcome {
-        // Confluent's serializers write bare bytes without their length.
+        // If the top-level type is `bytes`, use the whole payload, because Confluent's serializers omit the length prefix.
         if let Node::Bytes(own, None) = &self.nodes[self.root] {
             return adapt(from_bytes(bytes, own)?, ty);
         }

@@ -82,7 +82,8 @@ impl Layout {
         Ok(())
     }
 
-    /// A field without a column gets its default, and so does one that is NULL and must not be.
+    /// Writes one field of an Avro record. The field's default is used if it has no column, or if the value is NULL and the field is not
+    /// nullable.
     fn write_member(
         &self,
         member: &Member,

@@ -161,7 +161,7 @@ impl Deriver {
                     let parts = [Field::new("key", (**key).clone()), Field::new("value", (**value).clone())];
                     self.nested("Entry", &parts, &mut nested)?
                 }
-                // Protobuf has no list of lists.
+                // Wrap a nested array or map in a message, because a repeated Protobuf field cannot directly contain another.
                 (_, Type::Array(_) | Type::Map(..)) => {
                     self.nested("List", &[Field::new("items", single.clone())], &mut nested)?
                 }

@@ -1,4 +1,4 @@
-//! From Protobuf records to values.
+//! Decodes Protobuf records into SQL values.
 
 use std::sync::Arc;
 
@@ -39,7 +39,7 @@ impl Layout {
         self.read_into(id, bytes, &targets, &mut row, depth).map(|()| row)
     }
 
-    /// `targets` has the position in `row` and the type for each field of the message that is wanted.
+    /// Decodes a Protobuf message into `row`. `targets` gives the row position and SQL type of each field to be read.
     fn read_into(
         &self,
         id: usize,

@@ -1,4 +1,5 @@
-//! GROUP BY in memory. NULL is a key like any other, and without keys there is one group even of no rows.
+//! In-memory GROUP BY. NULL keys form their own group. An aggregation without keys has exactly one group, even if there are no input
+//! rows.
 
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
@@ -24,7 +25,7 @@ pub(super) struct Groups {
     shape: Option<WindowShape>,
     groups: HashTable<(Row, Windows)>,
     hash_seed: usize,
-    /// The key of the current row, which is copied only if it is new.
+    /// A reusable buffer for the current row's GROUP BY key. The key is cloned only when it starts a new group.
     key: Row,
     sequence: i64,
     pub bytes: usize,

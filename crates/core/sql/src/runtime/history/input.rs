@@ -27,7 +27,7 @@ pub(super) struct Shared<'a> {
     pub root: &'a Select,
     pub host: &'a Arc<dyn Host>,
     pub memory: Memory,
-    /// The index of the next input among those of the outermost query.
+    /// The index to assign to the next input stream or table. Inputs are numbered across the outermost query and its subqueries.
     pub next_input: usize,
 }
 
@@ -50,14 +50,15 @@ pub struct InputDecoder {
     is_strict: bool,
     /// The only keys that WHERE lets through, sorted.
     wanted_keys: Option<Vec<Row>>,
-    /// The part of WHERE that reads only this input. A row for which it fails or warns is left to the query's filter, which reports that.
+    /// The WHERE conditions that use only this input, applied while decoding. If they raise an error or a warning for a row, the row is
+    /// kept, so that the query's main filter reports the problem.
     filter: Option<Program>,
 }
 
 /// Decoded records, in their order, for [`Run::feed_decoded`](crate::Run::feed_decoded).
 pub struct Decoded {
     pub(super) items: IntoIter<Item>,
-    /// The used columns of each [`Item::Row`], so that a row needs no allocation.
+    /// The values of the used columns of all [`Item::Row`]s in one flat list, which avoids an allocation per row.
     pub(super) values: IntoIter<Value>,
 }
 
@@ -70,11 +71,12 @@ impl Decoded {
 pub(super) struct StreamRow<'a> {
     pub row: &'a [Value],
     pub timestamp: i64,
-    /// Whether the input's filter is known to be true.
+    /// Whether the row is already known to pass the input's filter, which then need not be evaluated again.
     pub is_accepted: bool,
 }
 
-/// The outcome for one record. Errors keep their position, so that those after a LIMIT have no effect.
+/// The result of reading one input record: a row, a table update or an error. Errors stay in record order, so that one beyond the query's
+/// LIMIT does not fail it.
 pub(super) enum Item {
     Row { timestamp: i64, is_accepted: bool },
     Update(Key, Version),
@@ -88,14 +90,14 @@ impl Item {
             Item::Row { .. } => size_of::<Item>(),
             Item::Update(key, version) => row_bytes(&key.0) + version.row.len(),
             Item::Unreadable(record) => size_of::<BadRecord>() + record.reason.len(),
-            // The query ends here, so no further record is decoded.
+            // Count a failure as the whole memory limit, so that decoding stops: the query ends at this record.
             Item::Failure(_) => MAX_DECODED_BYTES,
         }
     }
 }
 
 impl InputDecoder {
-    /// Takes records, each with its partition, until there are no more or their rows take about 2 MiB.
+    /// Decodes records, each given with its partition, until the input ends or the decoded rows use about 2 MiB.
     pub fn decode(&self, records: &mut dyn Iterator<Item = (i32, InputRecord<'_>)>) -> Decoded {
         let mut items = Vec::with_capacity(records.size_hint().0);
         let value_count = if self.is_table { 0 } else { items.capacity() * self.used_columns.len() };
@@ -109,7 +111,7 @@ impl InputDecoder {
                 buffer.clear();
                 Some(self.refusal(partition, &record, error))
             });
-            // This leaves only NULLs in the buffer.
+            // Move the used columns out of the row buffer, which resets it to NULLs for the next record.
             for &index in &self.used_columns {
                 let value = buffer.get_mut(index).map(std::mem::take).unwrap_or_default();
                 if matches!(item, Some(Item::Row { .. })) {
@@ -141,7 +143,7 @@ impl InputDecoder {
         if !self.is_table {
             return Ok(row.map(|_| Item::Row { timestamp, is_accepted: verdict.is_some() }));
         }
-        // A row that the filter rejects still replaces the earlier row of its key.
+        // Emit a table update even if the filter rejected the row, because the record still replaces the earlier row of its key.
         let version = row.map(|row| Version::new(row, timestamp)).unwrap_or_default();
         Ok((!is_null_key(&key.0)).then_some(Item::Update(key, version)))
     }
@@ -194,7 +196,7 @@ impl TopicInput {
         })
     }
 
-    /// Returns the row of a stream. A table keeps its rows until its last record.
+    /// Processes one decoded record. For a stream, returns its row; a table's rows are buffered until its last record has been read.
     pub fn feed(&mut self, item: Item, values: &mut IntoIter<Value>) -> Result<Option<StreamRow<'_>>> {
         match item {
             Item::Row { timestamp, is_accepted } => {

@@ -1,4 +1,4 @@
-//! The right side of a join, in memory.
+//! An in-memory lookup table of the rows on the right side of a join.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -58,7 +58,8 @@ impl Lookup {
         bytes
     }
 
-    /// A joined row has the later of the two timestamps if the join has a window, and otherwise the left one.
+    /// Joins a left row with its matching right rows. A joined row gets the later of the two timestamps in a windowed join, and otherwise
+    /// the left timestamp.
     pub fn join(
         &mut self,
         left: &[Value],

@@ -1,6 +1,7 @@
 //! A history query: the joined sources are read into memory, and the rows of the first source pass through the steps one by one.
 //!
-//! The order of the records does not matter: none is late, and a table is its last value of each key.
+//! Event-time order does not affect a query over existing records: no record is dropped as late, and a table contains the last value of
+//! each key.
 
 mod groups;
 mod input;
@@ -38,14 +39,14 @@ pub(super) struct History {
     inputs: VecDeque<Input>,
     ended_inputs: usize,
     stages: Vec<Stage>,
-    /// Whether the first stage is the same condition as the filter of the only input.
+    /// Whether the query's first stage is a filter that its only input already applies, so that accepted rows can skip that stage.
     is_filter_pushed_down: bool,
     output: Output,
 }
 
 enum Input {
     Topic(Box<TopicInput>),
-    /// A subquery, with its unfinished UNION branches.
+    /// Rows come from a subquery. The queue holds its UNION branches that have not been read to the end.
     Subquery(VecDeque<History>),
     /// The one row of a SELECT without FROM.
     Unit,
@@ -91,7 +92,8 @@ fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
         .iter()
         .filter_map(|step| if let Step::Join(join) = step { Some(&**join) } else { None })
         .collect();
-    // An outer join would put NULLs in place of a removed row, and those may satisfy the condition.
+    // Do not push the filter down to the NULL-padded side of an outer join: a removed row would be replaced by NULLs, which may satisfy
+    // the condition.
     let keeps_left = joins.iter().all(|join| matches!(join.kind, JoinKind::Inner | JoinKind::Left));
     let condition = |source: &Pipeline, offset: usize, applies: bool| match pipeline.steps.get(joins.len()) {
         Some(Step::Filter(filter)) if applies && keeps_left => {
@@ -163,7 +165,7 @@ impl History {
         })
     }
 
-    /// The decoder of the input that [`History::advance`] has named.
+    /// The record decoder for the input topic that [`History::advance`] last told the caller to read.
     pub fn decoder(&self) -> Option<Arc<InputDecoder>> {
         match self.inputs.front()? {
             Input::Topic(input) => Some(Arc::clone(&input.decoder)),
@@ -217,8 +219,8 @@ impl History {
             }
     }
 
-    /// Passes a row of the current input to its join, or else through the query. The joins are the first stages, in the order of the
-    /// inputs.
+    /// Adds a row to the join's lookup table if the current input is the right side of a join, and otherwise runs it through the query.
+    /// The joins are the first stages, in the order of the inputs.
     fn accept(&mut self, row: Row, timestamp: i64) -> Result<()> {
         match self.stages.get_mut(self.ended_inputs) {
             Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)),

@@ -17,9 +17,9 @@ pub(super) struct Output {
     /// The number of result columns. The ORDER BY values follow them in each row.
     width: usize,
     order: Vec<Direction>,
-    /// The rows that LIMIT still allows.
+    /// The number of rows that the query may still return before it reaches its LIMIT.
     limit: usize,
-    /// The rows that OFFSET still skips. They count in `limit`.
+    /// The number of rows that remain to be skipped for OFFSET. They are included in `limit`.
     offset: usize,
     seen: Option<BTreeSet<Row>>,
     unsorted: Vec<Row>,
@@ -59,7 +59,7 @@ impl Output {
             self.emit(row);
         } else {
             self.unsorted.push(row);
-            // With a LIMIT, the memory does not depend on the size of the input.
+            // Periodically sort and discard the rows beyond the LIMIT, so that memory use does not grow with the input.
             if self.unsorted.len() / 2 > self.limit.max(32) {
                 self.sort();
             }

@@ -1,6 +1,7 @@
 //! Sorted runs of a table's rows in a temporary file, and their merge.
 //!
-//! A run is a sequence of blocks. A block is its length in eight bytes, and whole entries. The merge holds one block of each run.
+//! Each sorted run in the spill file is a sequence of blocks: an eight-byte length followed by complete entries. The merge keeps one
+//! block per run in memory.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -18,7 +19,7 @@ use crate::runtime::decoder::Key;
 use crate::value::Value;
 
 const MAX_BLOCK_BYTES: usize = 64 << 10;
-/// The blocks are small enough for this many runs to be merged within the query's memory.
+/// The number of sorted runs that must be mergeable within the query's memory limit. It determines the block size of the spill file.
 const MIN_RUNS: usize = 1_024;
 
 /// One version of a table row, or its deletion.
@@ -48,7 +49,7 @@ struct SortedRun {
     block: Vec<u8>,
     /// The position of the next entry in `block`.
     position: usize,
-    /// The row version that belongs to this sorted run's key in [`Spill::heads`].
+    /// The row version of this sorted run's next entry. The entry's key is in [`Spill::heads`].
     head: Version,
 }
 
@@ -56,10 +57,11 @@ pub(super) struct Spill {
     file: Box<dyn SpillFile>,
     length: u64,
     runs: Vec<SortedRun>,
-    /// The first key of each run, with the run's index. Among equal keys the latest run comes first.
+    /// The merge heap: the next key of each sorted run in the spill file, with the run's index. For equal keys, the newest run comes
+    /// first.
     heads: BinaryHeap<(Reverse<Key>, usize)>,
     memory: Memory,
-    /// The memory for the largest block of each run.
+    /// The memory reserved for merging, in bytes: enough for the largest block of each sorted run.
     reserved_bytes: usize,
 }
 

@@ -1,7 +1,7 @@
 //! The last row of each key of a table. Rows that do not fit into memory are spilled as sorted runs, which are merged at the end.
 //!
-//! For a LIMIT, only the rows of the smallest keys are kept. If deletions or a filter leave too few of those, a second pass reads the
-//! other keys.
+//! With a LIMIT, the first pass over the topic keeps only the rows with the smallest keys. If tombstones or a filter leave too few rows,
+//! a second pass reads the remaining keys.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,10 +17,11 @@ use crate::value::{Row, row_bytes};
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// The estimated B-tree memory overhead per entry, in bytes.
 const NODE_BYTES: usize = 128;
-/// The memory of the rows that the first pass for a LIMIT keeps, unless the LIMIT needs more.
+/// The memory limit for the rows that a LIMIT query keeps in its first pass over a table. It is exceeded only if the LIMIT needs more
+/// rows.
 const MAX_FIRST_PASS_BYTES: usize = 16 << 20;
 
-/// The keys that one pass over the records keeps.
+/// Which of a table's keys are kept in memory during one pass over its topic: all, only the smallest, or those from a given key on.
 enum Keys {
     All,
     Smallest { min_count: usize, end: Option<Key> },
@@ -42,7 +43,7 @@ fn key_bytes(key: &Key) -> usize {
 }
 
 impl Table {
-    /// `limit` is the number of rows after which the query is expected to end.
+    /// Creates an empty table. If the query is expected to end after `limit` rows, the first pass keeps only the smallest keys.
     pub fn new(limit: Option<usize>, memory: Memory, host: Arc<dyn Host>) -> Table {
         let keys = limit.map_or(Keys::All, |min_count| Keys::Smallest { min_count, end: None });
         Table { keys, rows: BTreeMap::new(), bytes: 0, spill: None, memory, host }
@@ -89,7 +90,8 @@ impl Table {
         }
     }
 
-    /// After the last batch, returns whether keys were left out, for which the records have to be read again.
+    /// Prepares a second pass over the records, for the keys that the first pass dropped. Returns false if it dropped none. Call it after
+    /// taking the last batch.
     pub fn start_second_pass(&mut self) -> bool {
         let Keys::Smallest { end: Some(end), .. } = &self.keys else { return false };
         self.keys = Keys::From(end.clone());
@@ -127,7 +129,8 @@ impl Table {
         Ok(Some(version))
     }
 
-    /// After the last update, the next rows by key, each with its timestamp; `None` at the end.
+    /// Removes and returns the next rows in key order, each with its timestamp; `None` at the end. Call it only after all updates are
+    /// applied.
     pub fn take_batch(&mut self) -> Result<Option<Vec<(Row, i64)>>> {
         if self.spill.is_some() {
             self.spill_rows()?;

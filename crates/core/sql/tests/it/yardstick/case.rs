@@ -30,7 +30,7 @@ pub fn run(case: &Json) -> Result<(), Failure> {
         add_topic(&mut world, topic).map_err(Failure::Differs)?;
     }
     for text in &statements {
-        // ksqlDB's test cases assume that the topic of a plain CREATE exists.
+        // Create the topic of a CREATE statement without a query, because ksqlDB's test cases assume that it exists.
         if let Ok(Statement::Create(create)) = parse(text, &world.catalog)
             && let Some((_, topic)) = create.properties.iter().find(|(name, _)| name.text == "KAFKA_TOPIC")
             && create.query.is_none()
@@ -75,7 +75,7 @@ fn add_topic(world: &mut World, topic: &Json) -> Result<(), String> {
     Ok(())
 }
 
-/// The source of a topic, with the value columns of the topic's schema if the case gives one.
+/// The stream or table defined on a topic. If the test case gives the topic a schema, the value columns come from that schema.
 fn source_of(world: &World, case: &Json, topic: &str) -> Result<Source, String> {
     let mut source = world
         .catalog
@@ -171,7 +171,7 @@ fn deserialize(world: &World, source: &Source, part: Part, bytes: Option<&[u8]>)
     }
 }
 
-/// The bytes that follow a windowed key.
+/// The window suffix of a test record's serialized key.
 fn window_bytes(record: &Json) -> Vec<u8> {
     let window = record.get("window");
     let end = window.number("end").filter(|_| window.get("type").plain().eq_ignore_ascii_case("session"));

@@ -73,7 +73,7 @@ impl Json {
         self.members().iter().rfind(|(known, _)| known == name).map_or(&Json::Null, |(_, value)| value)
     }
 
-    /// A string without its quotes.
+    /// Formats the value as text, without quotes if it is a string.
     pub fn plain(&self) -> String {
         if let Json::Text(text) = self { text.clone() } else { self.to_string() }
     }

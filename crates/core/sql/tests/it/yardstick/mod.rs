@@ -1,8 +1,8 @@
 //! ksqlDB's own query tests as an outside yardstick. They are not open source, so they are read from a checkout of
 //! `confluentinc/ksql` that `HEADWATER_KSQL_CHECKOUT` names. `./test --full ksql` runs this.
 //!
-//! A run passes if each sink has the expected records in their order, and the sources have the expected columns and formats. Of an
-//! error case only the refusal is demanded. Left out are checks of internal topics, and cases that need a function of ksqlDB's tests.
+//! A test run passes if each sink has the expected records in order, and the sources have the expected columns and formats. A case that
+//! expects an error passes with any error. Checks of internal topics, and cases that need ksqlDB's test-only functions, are skipped.
 
 mod case;
 mod json;

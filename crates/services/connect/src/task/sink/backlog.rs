@@ -13,8 +13,8 @@ pub(super) struct Backlog {
     records: Vec<SinkRecord>,
     /// For each of `records`, its index in `batch`.
     origins: Vec<usize>,
-    /// Conversion failures, by index in `batch`. They are handled with the adjacent records, so that an outage does not repeat their
-    /// dead letters.
+    /// The records that failed conversion, by index in `batch`. Each is reported only when the records around it are written, so that
+    /// retries during an outage do not duplicate dead letters.
     failures: BTreeMap<usize, StageError>,
     next_record: usize,
     /// The index of the first record of the polled batch that is still in the backlog.
@@ -30,7 +30,8 @@ pub(super) struct DequeuedRecord<'a> {
 }
 
 impl Backlog {
-    /// Nothing is converted after a failure that is not tolerated, because the task fails when it gets there.
+    /// Converts a polled batch into sink records. It stops at the first failure that is not tolerated, because the task will fail at that
+    /// record.
     pub(super) async fn convert(batch: Batch, pipeline: &mut Pipeline, is_tolerant: bool) -> Result<Self> {
         let mut records = Vec::with_capacity(batch.len());
         let mut origins = Vec::with_capacity(batch.len());
@@ -71,7 +72,7 @@ impl Backlog {
         &self.records[self.next_record..]
     }
 
-    /// The consumed record of one of [`Self::records`].
+    /// The original Kafka record from which the entry at `index` in [`Self::records`] was converted.
     pub(super) fn origin(&self, index: usize) -> Option<ConsumedRecord<'_>> {
         self.batch.records().nth(*self.origins.get(self.next_record + index)?)
     }

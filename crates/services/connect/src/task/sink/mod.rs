@@ -71,12 +71,13 @@ pub(super) async fn run(
     let outcome = running.consume_until_stopped().await;
     running.throttle.buffered_at_failure =
         running.throttle.buffered_at_failure.max(running.progress.buffered());
-    // As in Kafka, a task that fails on its first record leaves no offsets.
+    // Commit unless the task failed permanently before writing anything: as in Kafka, a task that fails on its first record commits no
+    // offsets.
     if running.has_written || outcome.as_ref().err().is_none_or(ConnectError::is_retriable) {
         running.commit().await;
     }
     stop_in_time(running.sink.stop()).await;
-    // If the consumer cannot leave the group, its session expires.
+    // Ignore an error while closing: if the consumer cannot leave the group, its session expires instead.
     let _ = running.consumer.close().await;
     outcome
 }
@@ -123,7 +124,8 @@ struct Running<'a, 'b> {
     is_consumer_paused: bool,
     /// Whether the consumer has had an assignment.
     is_member: bool,
-    /// Until the next poll, the consumer has positions of revoked partitions, which may be after records that were never written.
+    /// Set from a partition revocation until the next poll. The consumer's positions must not be committed then, because they may be past
+    /// records that were never written.
     is_revoking: bool,
     /// Whether any record has become durable.
     has_written: bool,
@@ -131,7 +133,8 @@ struct Running<'a, 'b> {
     progress: Progress,
     /// The topics passed to the sink's `set_topic` since the last rebalance or log discontinuity.
     described: HashSet<String>,
-    /// Partitions that the consumer has moved after a discontinuity. Their earlier records are written first.
+    /// Partitions whose consumer position has moved after a log discontinuity. Their records from before the discontinuity are written
+    /// first.
     discontinued: Vec<TopicPartition>,
 }
 
@@ -180,14 +183,14 @@ impl Running<'_, '_> {
         }
     }
 
-    /// Whether everything that was polled is durable.
+    /// Whether the sink task has durably written all records polled from Kafka.
     fn is_settled(&self) -> bool {
         self.backlogs.is_empty() && self.progress.is_all_durable()
     }
 
     async fn poll(&mut self, command: Command) -> Result<ConsumerEvent> {
         let pauses = command == Command::Pause || !self.backlogs.is_empty();
-        // An empty list means all assigned partitions.
+        // Pause or resume all assigned partitions, which an empty list selects.
         match (std::mem::replace(&mut self.is_consumer_paused, pauses), pauses) {
             (false, true) => self.consumer.pause(&[]).await.map_err(connect_error)?,
             (true, false) => self.consumer.resume(&[]).await.map_err(connect_error)?,
@@ -225,7 +228,7 @@ impl Running<'_, '_> {
             context.add_to_gauge("missed_offsets", resume_at.offset - position.offset);
         }
         self.discontinued.push(partition.clone());
-        // A position beyond the log end usually comes from an offset that a user has set.
+        // Apply `auto.offset.reset` to a position beyond the log end, which usually comes from an offset that a user has set.
         if kind == DiscontinuityKind::BeyondEnd {
             context.warn_of_gap(format!("{discontinuity}. The task applies auto.offset.reset."));
             return self
@@ -285,7 +288,8 @@ impl Running<'_, '_> {
         }
     }
 
-    /// Commits and forgets partitions that are revoked or discontinued.
+    /// Flushes the sink, commits offsets, and stops tracking partitions that were revoked or have a log discontinuity, such as a
+    /// truncation.
     async fn release(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         self.flush(Flush::Final).await?;
         self.commit().await;
@@ -302,7 +306,8 @@ impl Running<'_, '_> {
         Ok(())
     }
 
-    /// The sink's buffers belong to partitions that may have other owners now, so a new attempt starts.
+    /// Discards all progress after the consumer has lost its partitions. The task then restarts, because the sink's buffered records may
+    /// belong to other tasks now.
     fn lose_partitions(&mut self) {
         if !std::mem::take(&mut self.progress).uncommitted().is_empty() {
             self.attempt.task.status.context.warn(
@@ -312,7 +317,7 @@ impl Running<'_, '_> {
         }
     }
 
-    /// A commit that fails is repeated by the next one, or the records are put again.
+    /// Commits the offsets of durable records. A failure is only logged: the next commit retries, or the records are delivered again.
     async fn commit(&mut self) {
         let offsets = self.progress.uncommitted();
         if offsets.is_empty() {

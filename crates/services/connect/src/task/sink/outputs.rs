@@ -13,7 +13,7 @@ use crate::pipeline::StageError;
 use crate::task::Attempt;
 
 const DEFAULT_REPLICAS: i16 = 3;
-/// A larger value is left out of an error report, which would otherwise exceed the default size of a record.
+/// The largest record value that an error report includes. A larger one could make the report exceed the default record size limit.
 const MAX_PAYLOAD_BYTES: usize = 512 << 10;
 
 #[derive(Default)]
@@ -74,7 +74,7 @@ impl Outputs {
         self.send(attempt, "dead-letter queue", record).await
     }
 
-    /// The headers have the names of Confluent's reporter.
+    /// Produces a record to a reporter topic, with the header names of Confluent's Connect Reporter.
     pub(super) async fn send_report(
         &mut self,
         attempt: &Attempt<'_>,

@@ -1,4 +1,4 @@
-//! How far each partition is processed, durable and committed. Every position has its topic id and leader epoch.
+//! Tracks a sink task's processed, durable and committed offsets for each partition, each with its topic id and leader epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ struct Positions {
 }
 
 impl Positions {
-    /// Returns whether the durable position has moved.
+    /// Marks a partition's processed records before `offset` as durable. Returns whether the durable position has advanced.
     fn make_durable(&mut self, offset: i64) -> bool {
         let covering = self.processed.iter().find(|it| it.offset >= offset).or(self.processed.last());
         let Some(covering) = covering.filter(|_| offset > self.durable.offset) else { return false };
@@ -41,8 +41,8 @@ impl Progress {
         first_records(batch).all(|first| self.topic_id(&first.place()).is_some())
     }
 
-    /// Adds the partitions of a batch, with the topic ids of the consumer's positions after it. Their first offsets are
-    /// committed too, because `auto.offset.reset=latest` would skip the batch after an outage.
+    /// Starts tracking the partitions of a polled batch, with the topic ids from the consumer's `positions`. Their first offsets are
+    /// committed too, because `auto.offset.reset=latest` would otherwise skip the batch after an outage.
     pub(super) fn identify(&mut self, batch: &Batch, positions: &Offsets) {
         for first in first_records(batch) {
             let topic_id =
@@ -54,7 +54,7 @@ impl Progress {
         }
     }
 
-    /// This record and the earlier ones of its leader epoch are processed.
+    /// Marks this record and the earlier ones of its leader epoch as processed.
     pub(super) fn note_processed(&mut self, last: &ConsumedRecord<'_>) {
         let positions = self.0.get_mut(&last.place()).expect("the batch was identified");
         let leader_epoch = last.leader_epoch();
@@ -75,7 +75,7 @@ impl Progress {
         self.0.values().filter_map(|it| Some(it.processed.last()?.offset - it.durable.offset)).sum()
     }
 
-    /// Returns whether any record has become durable.
+    /// Advances the durable positions as the sink reported. Returns whether any record has become durable.
     pub(super) fn apply(&mut self, durable: Durable) -> bool {
         let mut has_moved = false;
         match durable {
@@ -94,7 +94,7 @@ impl Progress {
         has_moved
     }
 
-    /// Takes the consumer's positions. Everything that was polled must be durable.
+    /// Sets the durable positions to the consumer's positions. All polled records must already be durable.
     pub(super) fn skip_to(&mut self, positions: &Offsets) {
         let entry = |(partition, position): (&TopicPartition, _)| {
             let committed = self.0.get(partition).and_then(|it| it.committed);

@@ -20,16 +20,18 @@ use crate::clients::connect_error;
 use crate::pipeline::StageError;
 use crate::task::Command;
 
-/// After this time a sink starts no further request.
+/// The time budget of one `put` call, after which a sink starts no further request.
 const BUDGET: Duration = Duration::from_millis(500);
-/// For a sink that ignores the time budget, a `put` is limited to the number of records that it has been writing in this time.
+/// The target duration of a `put` for a sink that ignores its time budget. After a slower `put`, the batch size is reduced to fit this
+/// time.
 const MAX_PUT_TIME: Duration = Duration::from_secs(10);
 
-/// The state of a sink task that outlasts an attempt.
+/// Limits the timing and batch size of a sink task's `put` calls. This state survives the task's restarts after a failure.
 pub(in crate::task) struct PutThrottle {
     pub(super) next_put: Instant,
     max_records: usize,
-    /// An outage is over when a record becomes durable, or when the sink has buffered more offsets than it had at the failure.
+    /// The number of offsets that the sink had buffered when it failed. The outage is over when it buffers more, or when a record becomes
+    /// durable.
     pub(super) buffered_at_failure: i64,
 }
 
@@ -64,7 +66,7 @@ impl PutHost for WorkerPutHost {
         let partition =
             TopicPartition { topic: partition.topic.to_string(), partition: PartitionIndex(partition.index) };
         let (sender, response) = oneshot::channel();
-        // A failed send drops `sender`, so awaiting the response reports the error.
+        // Ignore a failure to queue the end offset request: it drops `sender`, so awaiting the response below fails instead.
         let _ = self.end_offset_requests.send((partition, sender)).await;
         response.await.map_err(|_| ConnectError::retriable("The put has ended."))?
     }
@@ -76,7 +78,7 @@ async fn end_offset(consumer: &SharedConsumer, partition: TopicPartition) -> hea
 }
 
 impl Running<'_, '_> {
-    /// Puts the start of the backlog, if there is one.
+    /// Passes the first records of the backlog, if any, to the sink's `put`.
     pub(super) async fn put(&mut self) -> Result<()> {
         let Some(mut backlog) = self.backlogs.pop_front() else { return Ok(()) };
         let offered = backlog.records().len().min(self.throttle.max_records);
@@ -86,7 +88,7 @@ impl Running<'_, '_> {
             _ if put.acknowledged() > 0 => (put.acknowledged().min(offered), Durable::All),
             _ => (0, Durable::Unchanged),
         };
-        // Records that never reach the sink are durable if all before them are.
+        // Count dropped and skipped records, which never reach the sink, as durable if all earlier records are.
         let durable = if count == 0 && self.progress.is_all_durable() { Durable::All } else { durable };
         self.settle(backlog.take(count), &put, durable).await?;
         if let Err(error) = outcome {
@@ -124,7 +126,8 @@ impl Running<'_, '_> {
         (put, outcome)
     }
 
-    /// Writes the dead letters and reporter records of what the sink has accepted, and only then moves the positions.
+    /// Writes the dead letters and reporter records for the records that the sink task has processed, and only then advances the offsets
+    /// to commit.
     async fn settle(
         &mut self,
         mut taken: Vec<DequeuedRecord<'_>>,
@@ -164,7 +167,8 @@ impl Running<'_, '_> {
         verdict
     }
 
-    /// Returns the task's error if a bad record has ended the `put`. Tolerated ones are reported again by the next attempt.
+    /// Dead-letters the bad record that ended a `put`, and returns the error that fails the task. Does nothing if errors are tolerated,
+    /// because the retry reports those records again.
     async fn reject_fatal_record(&mut self, backlog: &Backlog, put: &PutContext, taken: usize) -> Result<()> {
         let Some((index, message)) = put.iter().next().filter(|_| !self.attempt.is_tolerant()) else {
             return Ok(());
@@ -182,7 +186,8 @@ impl Running<'_, '_> {
         StageError { stage: "TASK_PUT", class, error: ConnectError::data(message) }
     }
 
-    /// As in Kafka, a bad record goes to the dead-letter queue even if it then fails the task.
+    /// Sends a bad record to the dead-letter queue, then applies `errors.tolerance`. As in Kafka, the record is sent even if it then
+    /// fails the task.
     async fn reject(&mut self, consumed: &ConsumedRecord<'_>, failure: &StageError) -> Result<()> {
         self.outputs.send_dead_letter(self.attempt, consumed, failure).await?;
         let location = RecordLocation::new(consumed.topic, consumed.partition, consumed.offset());

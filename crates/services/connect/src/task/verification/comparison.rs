@@ -1,4 +1,4 @@
-//! Collects a digest of each row and record, and compares each key's row with the result of its records.
+//! Collects a digest of each table row and Kafka record, and compares each key's row with the row obtained by replaying its records.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -50,7 +50,7 @@ impl RecordPosition {
     }
 }
 
-/// A row or a record. Names are indexes into [`Comparison::names`].
+/// The digests of a table row or a topic record. Destination and column names are indexes into [`Comparison::names`].
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct Entry {
     destination: usize,
@@ -61,7 +61,7 @@ struct Entry {
     columns: Option<Vec<(usize, u64)>>,
 }
 
-/// One key's table row and the result of replaying its records.
+/// The comparison state of one key: its row in the database table, and the row obtained by replaying its change records from Kafka.
 #[derive(Default)]
 struct KeyState {
     row: Option<Vec<(usize, u64)>>,

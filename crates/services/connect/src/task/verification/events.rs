@@ -1,4 +1,4 @@
-//! Finds the key and the row in a source's records.
+//! Extracts the key and the table row from a source connector's change events, for verification.
 //!
 //! A scanned row passes through the connector's transforms and converters and is read back, so it has the same form as a consumed record.
 
@@ -13,18 +13,18 @@ use headwater_connector_api::tables::{CapturedTable, Effect, TableRow};
 use super::Job;
 use crate::pipeline::Pipeline;
 
-/// The row's path in a CloudEvent, in an envelope, and after `ExtractNewRecordState`.
+/// The field paths at which a change event has the table row: in a CloudEvent, in a Debezium envelope, and after `ExtractNewRecordState`.
 const ROW_PATHS: [&[&str]; 3] = [&["data", "after"], &["after"], &[]];
 pub(super) const KEY_FORMAT: Options = Options { replace_null_with_default: false, numeric_decimals: true };
 
 pub(super) struct Topic {
     pub tables: Vec<CapturedTable>,
     path: &'static [&'static str],
-    /// The columns, each with the marker that an event has if the value is unchanged and not in the database's log.
+    /// The columns, each with the marker that a change event contains if the value is unchanged and missing from the database's log.
     columns: BTreeMap<Arc<str>, Option<Value>>,
-    /// The [`origin`] of each of its tables.
+    /// The [`origin`] (topic prefix, database, schema and table name) of each table that is captured into this topic.
     origins: Vec<[String; 4]>,
-    /// The offset and partition of the first consumed event with another origin.
+    /// The offset and partition of the first consumed change event that is from an unexpected table or database.
     pub foreign_event: Option<String>,
 }
 
@@ -137,8 +137,8 @@ impl Events {
         self.pipeline.read_back(event).await?.map_or(Ok(Effect::None), |record| self.effect(&record))
     }
 
-    /// Converts a scanned row's event to a comparable row. Fails if no row results, because its key would then be reported as extra in
-    /// the topic.
+    /// Converts the change event of a scanned table row into a row for comparison. Fails if the transforms drop or reroute the event,
+    /// because its key would then be wrongly reported as extra in the topic.
     pub(super) async fn of_scanned(&mut self, event: Record) -> Result<TableRow> {
         let context = format!("Cannot compare a row of {}", event.topic);
         match self.of_event(event).await.map_err(|error| error.context(&context))? {
@@ -176,7 +176,7 @@ impl Events {
     }
 }
 
-/// None if the record itself is the cause of the error.
+/// Converts an error caused by a record's data to `Ok(None)`, and passes other errors on.
 pub(super) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
     match outcome {
         Err(error) if error.kind() == ErrorKind::Data => Ok(None),
@@ -184,7 +184,8 @@ pub(super) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
     }
 }
 
-/// The topic prefix, database, schema and table that an envelope names. In a record of another form, `source` could be a column.
+/// The topic prefix, database, schema and table in a Debezium envelope's `source`. `None` for other record formats, in which `source`
+/// could be a column.
 fn origin<'a>(record: &'a Record, row_path: &[&str]) -> Option<[&'a str; 4]> {
     let source = record.value.value.get("source").filter(|_| row_path == ["after"])?;
     Some(

@@ -34,7 +34,7 @@ use crate::status::barrier::Barrier;
 use crate::worker::Worker;
 pub(crate) use writers::shares_prefix;
 
-/// Bounds the memory of all verifications in the process.
+/// Limits the number of concurrent verifications in the process, to bound their memory.
 static CONCURRENT: Semaphore = Semaphore::const_new(2);
 
 /// Starts a verification unless one is running, and returns the report of the running one.
@@ -61,7 +61,7 @@ struct Job {
     connector: ConnectorConfig,
     task: Weak<LiveStatus>,
     report: watch::Sender<Report>,
-    /// Whether a repair includes topics that seem to have other writers.
+    /// Whether repair events are written even to topics that appear to contain another producer's records.
     is_forced: bool,
 }
 

@@ -1,7 +1,8 @@
-//! Writes a read event for each differing key that the table has, and a delete for each that it lacks.
+//! Repairs a CDC topic that differs from its table. For each differing key, writes a snapshot read event if the table has the row, and a
+//! delete event otherwise.
 //!
-//! The task writes them at a barrier after the scan, and only for keys without a recent record. Such a key has not changed between the
-//! scan and the task's position, so a repair never replaces a newer value.
+//! The source task writes repair events while paused after the table scan, and only for keys without a recent record. Such a key has not
+//! changed between the scan and the task's position, so a repair never overwrites a newer value.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -26,7 +27,7 @@ pub(super) struct Repair<'a> {
     events: Events,
     reader: TopicReader<'a>,
     encoded: EncodedRecords,
-    /// For each topic and key, the `index` of its encoded records.
+    /// For each topic and key to repair, the `index` that identifies its encoded repair records.
     planned: HashMap<(Arc<str>, String), usize>,
 }
 
@@ -69,7 +70,8 @@ impl<'a> Repair<'a> {
         // List the tables again, so that delete events have a current log position, and none are written for a renamed or dropped
         // table.
         self.plan_deletes(keys, tables.list(properties, context).await?).await?;
-        // Deletes go first, because an extra row may hold a unique value that a missing row needs in a sink.
+        // Put the delete events before the read events, because in a downstream database a stale row may hold a unique value that a
+        // missing row needs.
         self.encoded.records.rotate_left(reads);
         self.write().await
     }
@@ -136,7 +138,7 @@ impl<'a> Repair<'a> {
             ));
         }
         let planned = self.planned.len();
-        // Most new records are read before the barrier, so that the task stops only briefly.
+        // Read most new records before pausing the source task, so that the pause is short.
         self.discard_changed().await?;
         let barrier = self.job.reach_barrier().await?;
         self.job.begin("writing the repairs");
@@ -191,7 +193,7 @@ fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
     let schema = table.blank.key.schema.as_ref()?;
     let key = match (json::read(key, Some(schema), KEY_FORMAT), schema.fields()) {
         (Ok(Value::Struct(key)), _) => key,
-        // After `ExtractField$Key`, the key is the value of its only field.
+        // Rebuild a single-field key struct from its bare value, which the `ExtractField$Key` transform produces.
         (_, [field]) => {
             Struct::from_values(schema.clone(), vec![json::read(key, Some(&field.schema), KEY_FORMAT).ok()?])
         }
@@ -213,7 +215,7 @@ fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
     Some(events)
 }
 
-/// Sets a field of one of an envelope's structs, if it exists.
+/// Sets `field` in the struct `block`, such as `source`, of a Debezium change event. Does nothing if either is missing.
 fn set(event: &mut Record, block: &str, field: &str, value: Value) {
     if let Value::Struct(envelope) = &mut event.value.value
         && let Some(index) = envelope.schema().field_index(block)

@@ -1,6 +1,7 @@
 //! Compares a sink's topics with its tables.
 //!
-//! The scan sees every record that was committed before it, and none that is written after it. The records in between are the recent ones.
+//! The table scan reflects every record that the sink committed before it, and none produced after it. Records in between count as
+//! recent, so their keys are not reported.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -8,10 +8,10 @@ use std::io::{BufRead as _, BufReader, BufWriter, Lines, Result, Seek as _, Writ
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// So many runs of one level are merged into one of the next, which bounds the open files.
+/// The number of sorted runs of one level that are merged into one run of the next. It bounds the number of open files.
 const FAN_IN: usize = 32;
 
-/// Sorted runs. All methods block on the file system.
+/// The temporary files of an external merge sort, each with one sorted run. All methods do blocking file I/O.
 #[derive(Default)]
 pub(super) struct Runs {
     levels: Vec<Vec<File>>,

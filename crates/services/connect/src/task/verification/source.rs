@@ -1,7 +1,7 @@
 //! Compares captured tables with their topics.
 //!
-//! The scan is between two barriers. It sees every change that was written before the first, and every change that it sees is written
-//! before the second. So a key without a record after the first barrier must have the scanned row.
+//! The source task catches up and pauses before and after the table scan. The scan sees every change produced before the first pause, and
+//! every change that it sees is produced before the second. So a key without a record after the first pause must match the scanned row.
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Context;

@@ -24,11 +24,11 @@ pub(super) struct TopicReader<'a> {
     topics: BTreeSet<String>,
     /// The topics from which no record has been read.
     pub unread_topics: BTreeSet<String>,
-    /// A number for each assigned partition.
+    /// Maps each assigned topic partition to an index, counted from 0 in the order of assignment.
     numbers: BTreeMap<TopicPartition, usize>,
     /// The offsets to read to. They are high watermarks, because a committed transaction may not have its markers yet.
     pub ends: Offsets,
-    /// The first recent offset of each partition. All records of other partitions are recent.
+    /// For each partition, the first offset that may be newer than the table scan. In unlisted partitions, any record may be newer.
     pub recent: Offsets,
 }
 
@@ -36,7 +36,7 @@ impl<'a> TopicReader<'a> {
     pub(super) fn open(job: &'a Job, topics: Vec<String>) -> Result<Self> {
         let mut settings =
             ClientSettings::for_reader(&job.worker.base, &job.worker.config, &job.connector, "verification")?;
-        // Records that retention deletes before they are read must fail the verification.
+        // Disable offset resets, so that the verification fails if retention deletes records before they are read.
         settings.overrides.insert("auto.offset.reset".to_owned(), "none".to_owned());
         settings.overrides.insert("fetch.max.wait.ms".to_owned(), "20".to_owned());
         if matches!(job.connector.plugin, Plugin::Source(_)) {
@@ -95,7 +95,8 @@ impl<'a> TopicReader<'a> {
         assign.await.flatten().map_err(connect_error)
     }
 
-    /// The next batch, or `None` at the end offsets. A batch may have records after them.
+    /// Polls the next batch of records; `None` once all partitions have reached their end offsets. A batch may include records beyond
+    /// those offsets.
     pub(super) async fn next(&mut self) -> Result<Option<Batch>> {
         let positions = self.consumer.positions().await.map_err(connect_error)?;
         if self

@@ -1,4 +1,5 @@
-//! Finds other writers of a source's topics. Their keys count as extra or different, so a repair would destroy them.
+//! Detects other producers to a source connector's topics. Their keys appear as extra or different, so a repair would delete or overwrite
+//! their data.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +18,7 @@ pub(crate) fn shares_prefix(left: &Properties, right: &Properties) -> bool {
     prefixes.is_some_and(|(left, right)| left.trim() == right.trim())
 }
 
-/// Removes the keys of each topic that is among the active topics of another source.
+/// Excludes from the repair all keys of topics that another source connector also writes to.
 pub(super) async fn exclude_shared_topics(job: &Job, keys: &mut Keys) -> Result<()> {
     let worker = &job.worker;
     worker.statuses.refresh().await.map_err(connect_error)?;
@@ -40,7 +41,8 @@ pub(super) async fn exclude_shared_topics(job: &Job, keys: &mut Keys) -> Result<
     Ok(())
 }
 
-/// Unless the repair is forced, removes the keys of each topic whose content suggests another writer or the wrong database.
+/// Excludes a topic from the repair if it has events of another table or database, or if more keys would be deleted than the table has
+/// rows. A forced repair excludes nothing.
 pub(super) fn exclude_suspect_topics(job: &Job, events: &Events, keys: &mut Keys) {
     if job.is_forced {
         return;

@@ -1,8 +1,8 @@
 //! Avro: `apache-avro` derives the schema and defines how Rust types map to it.
 //!
-//! Most types consist of structs, options, lists, maps, enums and primitives. For those a [`Plan`] does the same mapping
-//! without looking at the schema for each value. Whatever it declines, errors included, goes to `apache-avro`. A record
-//! of another schema is first rewritten into the type's own by `headwater-schema`.
+//! For types made of structs, options, lists, maps, enums and primitives, a precomputed [`Plan`] gives the same encoding as `apache-avro`
+//! without consulting the schema for each value. Other types, and values on which the plan fails, fall back to `apache-avro`. A record
+//! written with a different schema is first converted to the Rust type's schema by `headwater-schema`.
 
 mod plan;
 mod read;
@@ -63,7 +63,7 @@ impl<T: Serialize + DeserializeOwned> AvroSerde<T> {
 }
 
 impl<T> Avro<T> {
-    /// In Confluent's format a record of the schema `"bytes"` has no length in front.
+    /// Whether the schema is top-level Avro `bytes`, which Confluent's wire format writes without a length prefix.
     fn is_raw_bytes(&self) -> bool {
         matches!(
             self.schema,
@@ -113,7 +113,7 @@ impl<T: Serialize + DeserializeOwned> Mapping for Avro<T> {
         if let Some(value) = self.plan.as_ref().and_then(|plan| read::read(plan, record).ok()) {
             return Ok(value);
         }
-        // `apache-avro` trusts the counts and lengths in a record.
+        // Validate the record before passing it to `apache-avro`, which does not check its counts and lengths.
         own.codec.validate(record)?;
         let reader = GenericDatumReader::builder(&self.schema).human_readable(false).build();
         reader.and_then(|reader| reader.read_deser(&mut record)).map_err(unfit::<T>)

@@ -1,4 +1,4 @@
-//! A schema, reduced to what writing and reading need.
+//! A simplified, precomputed form of an Avro schema, with only the information needed to serialize and deserialize values.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -7,8 +7,8 @@ use std::sync::{Arc, OnceLock};
 use apache_avro::Schema;
 use apache_avro::schema::Name;
 
-/// A plan has no recursion, which bounds the depth of a record, and each value takes at least one byte, which bounds
-/// their number.
+/// An Avro schema compiled for fast serialization. It is not recursive, which bounds a record's depth, and each value takes at least one
+/// byte, which bounds the number of values.
 #[derive(Clone, Debug)]
 pub(super) enum Plan {
     Boolean,
@@ -29,7 +29,8 @@ pub(super) enum Plan {
 #[derive(Debug)]
 pub(super) struct Record {
     pub fields: Box<[(String, Plan)]>,
-    /// The first list of a struct's field names that has matched. The same list is recognized by its address.
+    /// The first list of Rust struct field names that matched this Avro record's fields. Later checks of the same list need only a
+    /// pointer comparison.
     matching_names: OnceLock<&'static [&'static str]>,
 }
 
@@ -51,7 +52,7 @@ impl Record {
 }
 
 impl Plan {
-    /// `None` if the schema has a type that is left to `apache-avro`.
+    /// Compiles an Avro schema for the built-in codec; `None` if the schema has a type that needs the `apache-avro` crate instead.
     pub fn of(schema: &Schema) -> Option<Self> {
         Self::build(schema, &mut HashMap::new())
     }
@@ -95,7 +96,7 @@ impl Plan {
     }
 }
 
-/// The value or the record does not follow the plan. It has no details, because `apache-avro` tries next.
+/// The compiled Avro codec cannot handle this value or record. The error has no details, because the caller falls back to `apache-avro`.
 #[derive(Debug, thiserror::Error)]
 #[error("the value does not follow the plan")]
 pub(super) struct PlanMismatch;

@@ -1,4 +1,4 @@
-//! Reads a record by a [`Plan`].
+//! Deserializes Avro binary data directly into a Rust type, guided by a precompiled [`Plan`] of its schema.
 
 use serde::de::value::BorrowedStrDeserializer;
 use serde::de::{DeserializeOwned, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
@@ -28,7 +28,7 @@ impl<'de> Input<'de> {
         Err(PlanMismatch)
     }
 
-    /// A length, an index or a count. The negative count of a block that states its size is declined.
+    /// Reads an Avro length, index or count. A negative value, as in a block that states its byte size, gives `PlanMismatch`.
     #[inline]
     fn size(&mut self) -> Planned<usize> {
         usize::try_from(self.long()?).map_err(|_| PlanMismatch)

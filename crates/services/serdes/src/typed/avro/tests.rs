@@ -1,4 +1,4 @@
-//! The plan against `apache-avro`, on seeded values and on damaged records.
+//! Compares this crate's Avro encoding and decoding with `apache-avro`, on randomly generated values and on corrupt records.
 
 use std::collections::HashMap;
 

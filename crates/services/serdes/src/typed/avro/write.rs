@@ -136,7 +136,7 @@ impl<'a> Serializer for Writer<'a> {
     }
 }
 
-/// The only block of an array or a map.
+/// Serializes all items of an Avro array or map as a single block.
 struct Block<'a> {
     plan: &'a Plan,
     out: &'a mut Vec<u8>,
@@ -195,7 +195,7 @@ impl SerializeStruct for Fields<'_> {
     type Ok = ();
     type Error = PlanMismatch;
 
-    // Inlined, the name is a constant, and its comparison takes a few instructions.
+    // Force inlining, so that the field name is a constant and comparing it takes only a few instructions.
     #[inline(always)]
     fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Planned {
         let (_, plan) =

@@ -115,7 +115,7 @@ impl<'a> NodeSources<'a> {
                 definition(name).filter(|row| !row.dynamic_only).and_then(|row| text(&row.default_value()));
             synonyms.extend(default.map(|value| synonym(name, shown(value), Source::Default)));
         }
-        // Drop the finer-grained synonyms that precede the requested setting.
+        // Start the synonym list at the requested setting, dropping the more specific synonyms before it.
         let at = synonyms.iter().position(|synonym| synonym.name == name).unwrap_or(synonyms.len());
         synonyms.split_off(at)
     }

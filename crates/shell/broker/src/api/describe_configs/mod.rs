@@ -1,6 +1,6 @@
 //! DescribeConfigs (key 32), versions 1–4.
 //!
-//! v1 synonyms · v3 types and documentation · v4 is flexible.
+//! Version 1 adds synonyms, version 3 the type and documentation of each setting, and version 4 the flexible encoding.
 //!
 //! The response is built from this node's metadata image and configuration (`kafka.server.ConfigHelper`). The documentation texts are
 //! our own. Entries are sorted by name; Kafka does not sort them.

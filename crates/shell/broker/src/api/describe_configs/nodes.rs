@@ -52,7 +52,7 @@ fn shown(name: &str, value: Option<String>, sources: &NodeSources<'_>) -> Descri
         is_sensitive: is_sensitive(kind),
         synonyms,
         config_type: type_of(kind),
-        // As in Kafka, which documents only the settings that are allowed in the configuration file.
+        // Omit the documentation of dynamic-only settings: Kafka documents only those allowed in the configuration file.
         documentation: row.filter(|row| !row.dynamic_only).map(|row| row.documentation.to_owned()),
     }
 }

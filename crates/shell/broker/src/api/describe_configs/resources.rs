@@ -25,7 +25,7 @@ pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
         let set = overrides.get(row.name).and_then(|value| row.parse(value).ok());
         let mut synonyms = Vec::new();
         synonyms.extend(set.as_ref().map(|value| synonym(row.name, text(value), Source::Topic)));
-        // The first broker synonym is enough: it expands to the others.
+        // Look up only the first broker setting that this topic setting falls back to; its synonyms include the other fallbacks.
         let behind = topics::synonyms(row.name).first();
         synonyms.extend(behind.into_iter().flat_map(|behind| sources.synonyms(behind.name)));
         let value = set.unwrap_or_else(|| topics::default(row.name, &|key| node.value(key)));

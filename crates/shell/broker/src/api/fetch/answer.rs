@@ -21,7 +21,8 @@ use crate::machine::fetch_session::{PartitionKey, PartitionRequest, ResponseSumm
 use crate::request::Response;
 
 impl Fetch {
-    /// Builds the response if all its records are in the page cache; otherwise returns the fetch and the reads.
+    /// Builds the Fetch response if all its records are in the page cache. Otherwise returns its arguments, so that the caller can finish
+    /// with blocking disk reads.
     #[allow(clippy::result_large_err)] // The caller reuses both values.
     pub(super) fn try_answer(self, mut reads: Reads) -> Result<Response, (Self, Reads)> {
         match self.carry(&mut reads, Some(&self.broker.runtime)) {
@@ -57,8 +58,8 @@ impl Fetch {
         self.encode(&reads, records)
     }
 
-    /// Decides for each range whether to copy it. A failed copy becomes the partition's error. With `cached`, returns `None` if any
-    /// range would need a disk read.
+    /// Decides for each partition whether to copy its records into the response or send them from the log file. A failed copy becomes the
+    /// partition's error. With `cached`, returns `None` if any records would need a disk read.
     fn carry(&self, reads: &mut Reads, cached: Option<&Runtime>) -> Option<Vec<RecordPayload>> {
         let mut carried = Vec::with_capacity(reads.partitions.len());
         let mut left = COPY_ALL_BYTES;

@@ -46,7 +46,7 @@ const TOPIC_IDS_FROM: i16 = 13;
 /// The first version whose consumers know that they may read from followers.
 const FOLLOWERS_FROM: i16 = 11;
 
-/// The state of a Fetch request that reading needs.
+/// A Fetch request in progress: its partitions, size limits, session context and response encoder.
 struct Fetch {
     broker: Arc<Broker>,
     answerer: ResponseEncoder,
@@ -192,7 +192,7 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
             },
             fetch_offset: partition.fetch_offset,
             max_bytes: partition.partition_max_bytes,
-            // Any negative epoch means "none" here, unlike in ListOffsets and OffsetForLeaderEpoch.
+            // Fetch treats any negative leader epoch as absent, unlike ListOffsets and OffsetForLeaderEpoch.
             current_leader_epoch: partition.current_leader_epoch.max(LeaderEpoch::NONE.0),
             last_fetched_epoch: partition.last_fetched_epoch.max(LeaderEpoch::NONE.0),
             log_start_offset: partition.log_start_offset,
@@ -255,7 +255,7 @@ impl Fetch {
         let reads = loop {
             let reads;
             (fetch, reads) = fetch.look(Some(Arc::clone(&parked))).await;
-            // A fetch with a `max_wait` of zero waits only for the sync.
+            // Stop waiting once the fetch can complete. A fetch with a `max_wait` of zero waits only for the pending disk sync.
             if fetch.is_over(&reads, max_wait) {
                 break reads;
             }

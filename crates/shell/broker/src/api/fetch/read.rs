@@ -22,9 +22,9 @@ pub(super) struct Reads {
     pub(super) available: u64,
     /// A partition has more records in a later segment, which this response does not reach.
     pub(super) goes_on: bool,
-    /// There is an error or a diverging epoch, which must be returned immediately.
+    /// Whether a partition has an error or a diverging epoch, so that the Fetch response must be sent without waiting.
     pub(super) urgent: bool,
-    /// A partition has records that only await a sync.
+    /// Whether a requested partition has nothing to return yet, but has records that become readable after the next disk sync.
     pub(super) unsynced: bool,
     /// A partition's records are being downloaded from remote storage.
     pub(super) is_downloading: bool,
@@ -78,7 +78,7 @@ impl Fetch {
             reads.is_downloading |= read.is_downloading;
             reads.urgent |=
                 read.error != ErrorCode::None || read.diverging.is_some() || read.preferred_replica.is_some();
-            // Unsynced records matter only to a fetcher that has read everything before them.
+            // Wait for a pending fsync only if the partition has no other records available to this fetch.
             reads.unsynced |= read.unsynced && read.available == 0;
             reads.partitions.push(read);
         }
@@ -109,7 +109,7 @@ impl Fetch {
             (false, false) => broker.partition(topic, *index)?,
         };
         match self.replica {
-            // The follower may know of a reassignment that this broker has not seen yet.
+            // Return a retriable error to a follower that is not a known replica: it may have seen a reassignment before this broker.
             Some((node, _)) if !partition.is_followed_by(node) => match wanted.current_leader_epoch {
                 0.. => Err(ErrorCode::UnknownLeaderEpoch),
                 _ => Err(ErrorCode::NotLeaderOrFollower),

@@ -1,7 +1,7 @@
 //! ShareAcknowledge (key 79), versions 1–2: accepts, releases or rejects acquired records. The response waits until the share
 //! coordinator has committed that.
 //!
-//! v2 renews locks (KIP-1222).
+//! Version 2 can renew the acquisition locks of records (KIP-1222).
 
 use std::sync::Arc;
 

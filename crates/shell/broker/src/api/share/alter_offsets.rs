@@ -54,7 +54,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// A result for each partition, and the new offsets of those that exist and may be read by the client.
+/// Validates the request. Returns a result for each partition, and the new start offsets of the partitions that exist and that the client
+/// may read.
 fn admit(request: &Request<'_>, message: &AlterShareGroupOffsetsRequest) -> (Vec<Topic>, StartOffsets) {
     let (image, mut offsets) = (request.broker.image(), StartOffsets::new());
     let topics = message.topics.iter().map(|topic| {

@@ -23,7 +23,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let (mut groups, mut queued) = (Vec::new(), Vec::new());
     for group in message.group_ids {
         match request.check_share_group(AclOperation::Describe, &group) {
-            // Kafka has no message for either error.
+            // Omit the error message, as Kafka does when share groups are disabled or the group is unauthorized.
             Err((error, _)) => groups.push(failed(group, (error, None))),
             Ok(()) if group.is_empty() => groups.push(failed(group, (ErrorCode::InvalidGroupId, None))),
             Ok(()) => {

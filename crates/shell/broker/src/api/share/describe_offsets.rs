@@ -1,6 +1,6 @@
 //! DescribeShareGroupOffsets (key 90), versions 0–1: the start offsets of share partitions.
 //!
-//! v1 the lag: the end offset minus the start offset and the finished records after it.
+//! Version 1 adds the lag: the end offset minus the start offset, minus the records in between whose delivery is complete.
 //!
 //! Differs from Kafka in one point: an unavailable share coordinator is an error of the partition, not "no start offset".
 
@@ -113,7 +113,7 @@ async fn describe_partition(
     if start_offset >= Offset::ZERO && finished >= 0 {
         described.lag = (shares.end_offset(topic, id).await?.0 - start_offset.0 - finished).max(0);
     } else if start_offset == Offset::ZERO {
-        // The group's first fetch found the partition empty. Kafka reports no start offset until the partition has a record.
+        // The partition was empty at the group's first fetch. As in Kafka, report no start offset until the partition has a record.
         match shares.end_offset(topic, id).await? {
             Offset::ZERO => described.start_offset = Offset::NONE.0,
             end => described.lag = end.0,

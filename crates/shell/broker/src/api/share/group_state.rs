@@ -20,7 +20,7 @@ fn each(partitions: &TopicPartitions) -> impl Iterator<Item = (Uuid, i32)> {
     partitions.iter().flat_map(|(topic, indexes)| indexes.iter().map(|index| (*topic, *index)))
 }
 
-/// The partitions that failed.
+/// The error code of each failed partition, by topic id and partition index.
 type Errors = BTreeMap<(Uuid, i32), ErrorCode>;
 
 /// Initializes the partitions that a heartbeat found without state.
@@ -46,8 +46,8 @@ pub(super) async fn initialize_subscribed(
         })
     });
     let mut errors = errors_of(&partitions, join_all(calls).await);
-    // If one partition of a new topic fails, all of them fail. Otherwise the retry would treat the rest as partitions added to a known
-    // topic.
+    // If share state initialization fails for one partition of a newly subscribed topic, mark all its partitions as failed. Otherwise the
+    // retry would treat the failed ones as partitions added to an already initialized topic.
     for (&topic, indexes) in partitions.iter().filter(|(topic, _)| !known.contains_key(*topic)) {
         if let Some(error) = indexes.iter().find_map(|index| errors.get(&(topic, *index)).copied()) {
             errors.extend(indexes.iter().map(|index| ((topic, *index), error)));
@@ -90,7 +90,7 @@ fn errors_of(partitions: &TopicPartitions, outcomes: Vec<Result<(), ErrorCode>>)
         .collect()
 }
 
-/// Records in the group which partitions have state now.
+/// Reports to the group coordinator for which partitions the share state initialization succeeded or failed.
 async fn record_initialization(
     broker: &Broker,
     group: &str,
@@ -106,7 +106,7 @@ async fn record_initialization(
     if let Err(error) =
         broker.groups.ask(StateInitialized { group: group.to_owned(), succeeded, failed }).await
     {
-        // The group still lists these partitions as initializing, so a heartbeat will initialize them again.
+        // Report all partitions as failed. The group still lists them as initializing, so a heartbeat will initialize them again.
         errors.extend(each(partitions).map(|partition| (partition, error)));
     }
     errors

@@ -32,8 +32,8 @@ fn with_message(error: ErrorCode) -> RequestError {
 }
 
 impl Request<'_> {
-    /// Whether a Produce request carries another broker's dead letters, for which CLUSTER_ACTION replaces WRITE. The client id
-    /// grants nothing; it only spares other producers the lookups.
+    /// Whether a Produce request carries another broker's dead letters, which need CLUSTER_ACTION instead of WRITE. The client id grants
+    /// no access; it is checked first only to skip the ACL and topic lookups for other producers.
     pub(super) fn is_dead_letter_write(&self, name: &str, id: Uuid) -> bool {
         if !self.client_id.as_deref().is_some_and(|client| client.ends_with(LEADER_CLIENT)) {
             return false;
@@ -53,7 +53,7 @@ impl Request<'_> {
             if let Some(unlogged) = LINES.admit(self.broker.runtime.now()) {
                 tracing::warn!(client = self.client_id.as_deref(), unlogged, "{DISABLED}");
             }
-            // A request without a group only probes for the API, and gets Kafka's response.
+            // A request with an empty group id only probes for the API, so omit the error message, as Kafka does.
             return Err((ErrorCode::UnsupportedVersion, (!group.is_empty()).then(|| DISABLED.to_owned())));
         }
         match self.allows(operation, Resource::Group(group)) {

@@ -48,7 +48,7 @@ impl Acknowledged {
 }
 
 impl Request<'_> {
-    /// The session that a request names, if the client may read for its group.
+    /// The share session key for a request's group and member id. Fails unless the client has READ permission on the group.
     pub(super) fn session_key(
         &self,
         group: Option<&str>,

@@ -1,8 +1,9 @@
 //! The share coordinator's APIs, which only brokers call: InitializeShareGroupState (key 83), ReadShareGroupState (84),
 //! WriteShareGroupState (85), DeleteShareGroupState (86) and ReadShareGroupStateSummary (87).
 //!
-//! v1 of 85 and 87 has the count of finished records. Each partition is an operation of its own coordinator. A request without a group
-//! or with a topic without partitions gets an empty response, as in Kafka.
+//! Version 1 of WriteShareGroupState and ReadShareGroupStateSummary adds the count of records whose delivery is complete. Each partition
+//! is submitted separately to its coordinator. A request without a group, or with a topic without partitions, gets an empty response, as
+//! in Kafka.
 
 use headwater_base::{AclOperation, ErrorCode, LeaderEpoch, Offset, Resource};
 use headwater_protocol::api::ApiKey;

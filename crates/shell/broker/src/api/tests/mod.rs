@@ -35,11 +35,12 @@ use crate::broker::Broker;
 use node::{Client, bytes, with_node};
 use requests::{TestResources, ask, message};
 
-/// The test's topic, group and record. An unauthorized client must never see the word `secret`.
+/// The test topic. Its name, the group id and the record contain the word `secret`, which must not appear in a response to an
+/// unauthorized client.
 const TOPIC: &str = "secret-topic";
 const GROUP: &str = "secret-group";
 const RECORD: &str = "secret-value";
-/// Names that do not exist, with the same length as those above.
+/// The name of a nonexistent topic, with the same length as `TOPIC`.
 const NO_TOPIC: &str = "absent-topic";
 const NO_GROUP: &str = "absent-group";
 
@@ -50,7 +51,7 @@ fn none(_: &Principal, _: AclOperation, _: Resource<'_>) -> bool {
 /// The error expected for a client without permissions; `""` if the response has neither errors nor data.
 fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
     match key {
-        // From version 4 on, only brokers send this request.
+        // From version 4 only brokers send AddPartitionsToTxn, so it needs a cluster permission.
         ApiKey::AddPartitionsToTxn if version >= 4 => "CLUSTER_AUTHORIZATION_FAILED",
         ApiKey::AddPartitionsToTxn
         | ApiKey::AddOffsetsToTxn
@@ -64,7 +65,7 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         | ApiKey::DescribeShareGroupOffsets
         | ApiKey::AlterShareGroupOffsets
         | ApiKey::DeleteShareGroupOffsets => "GROUP_AUTHORIZATION_FAILED",
-        // On a controller listener, only nodes send Fetch.
+        // On a controller listener only cluster nodes send Fetch, so it needs a cluster permission.
         ApiKey::Fetch if scope == Scope::Controller => "CLUSTER_AUTHORIZATION_FAILED",
         ApiKey::Produce
         | ApiKey::Fetch
@@ -95,7 +96,8 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         | ApiKey::StreamsGroupDescribe
         | ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ConsumerGroupDescribe => "GROUP_AUTHORIZATION_FAILED",
-        // The list APIs return empty lists, and any client of a broker may see the cluster's nodes.
+        // Expect no authorization error from these APIs: the list APIs return empty lists instead, and any client of a broker may see the
+        // cluster's nodes.
         ApiKey::ApiVersions | ApiKey::ListGroups | ApiKey::ListTransactions => "",
         ApiKey::DescribeCluster if scope == Scope::Broker => "",
         ApiKey::CreateDelegationToken
@@ -200,14 +202,14 @@ fn allow_and_note(_: &Principal, operation: AclOperation, resource: Resource<'_>
 /// The authorization checks that Kafka makes for a client with all permissions.
 fn expected_accesses(key: ApiKey) -> &'static [&'static str] {
     match key {
-        // There are no transactions to list.
+        // ListTransactions makes no authorization check here, because the test has no transactions to list.
         ApiKey::ApiVersions | ApiKey::ListTransactions | ApiKey::SaslHandshake | ApiKey::SaslAuthenticate => {
             &[]
         }
         ApiKey::AddPartitionsToTxn => &["WRITE transactional id", "WRITE topic"],
         ApiKey::AddOffsetsToTxn => &["WRITE transactional id", "READ group"],
         ApiKey::TxnOffsetCommit => &["WRITE transactional id", "READ group", "READ topic"],
-        // This client is anonymous; `delegation_tokens.rs` covers authenticated clients.
+        // Token requests from this anonymous client reach no ACL check; `delegation_tokens.rs` covers authenticated clients.
         ApiKey::CreateDelegationToken
         | ApiKey::RenewDelegationToken
         | ApiKey::ExpireDelegationToken
@@ -217,7 +219,7 @@ fn expected_accesses(key: ApiKey) -> &'static [&'static str] {
         ApiKey::ShareGroupHeartbeat => &["READ group", "DESCRIBE topic"],
         ApiKey::ShareGroupDescribe => &["DESCRIBE group"],
         ApiKey::ShareFetch | ApiKey::AlterShareGroupOffsets => &["READ group", "READ topic"],
-        // This client has no share session; `shares/` covers that case.
+        // ShareAcknowledge checks no topic, because this client has no share session; `shares/` tests clients that have one.
         ApiKey::ShareAcknowledge => &["READ group"],
         ApiKey::DescribeShareGroupOffsets => &["DESCRIBE group", "DESCRIBE topic"],
         ApiKey::DeleteShareGroupOffsets => &["DELETE group", "READ topic"],
@@ -253,7 +255,7 @@ fn expected_accesses(key: ApiKey) -> &'static [&'static str] {
         ApiKey::DescribeConfigs => &["DESCRIBE_CONFIGS topic"],
         ApiKey::AlterConfigs | ApiKey::IncrementalAlterConfigs => &["ALTER_CONFIGS topic"],
         ApiKey::CreatePartitions => &["ALTER topic"],
-        // The response includes the authorized operations of each topic.
+        // DescribeTopicPartitions checks every topic operation, because its response lists the authorized operations.
         ApiKey::DescribeTopicPartitions => &[
             "DESCRIBE topic",
             "READ topic",

@@ -45,7 +45,7 @@ where
     with_node_and_files(config, &[], test);
 }
 
-/// Like [`with_node_of`], with files in [`STORES`].
+/// Runs a test with the broker of a simulated node, like [`with_node_of`], after writing `files` to the directory [`STORES`].
 pub(crate) fn with_node_and_files<F>(
     config: NodeConfig,
     files: &[(&str, &str)],
@@ -101,7 +101,7 @@ pub(crate) fn config_with(more: &[(&str, &str)]) -> NodeConfig {
     NodeConfig::parse(&texts).expect("a node's configuration").0
 }
 
-/// Writes what `storage format --standalone` would.
+/// Formats the test node's log directory as `storage format --standalone` does.
 pub(crate) fn format(disk: &headwater_log::disk::MemDisk) {
     use headwater_log::disk::Disk;
     let endpoint = Endpoint { name: "CONTROLLER".to_owned(), host: "node".to_owned(), port: 9093 };

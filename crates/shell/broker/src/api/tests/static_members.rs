@@ -33,7 +33,8 @@ fn join(member_id: &str) -> JoinGroupRequest {
     })
 }
 
-/// What each API returns to the instance if a newer coordinator has given it another member id.
+/// The error code from each group API for a static member whose member id this coordinator does not know, as if a newer coordinator had
+/// assigned it.
 async fn errors(client: &Client) -> [ErrorCode; 4] {
     macro_rules! of_member {
         ($request:ident { $($field:ident),* }) => {{

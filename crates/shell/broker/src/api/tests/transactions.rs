@@ -147,7 +147,7 @@ async fn errors(
 #[test]
 fn only_a_coordinator_that_can_still_commit_returns_a_fatal_error() {
     with_coordinator(&[], |broker, client| async move {
-        // As if a newer coordinator had given the producer further epochs.
+        // Use a producer epoch higher than the coordinator's, as if a newer coordinator had bumped it.
         let ahead = AddPartitionsToTxnTransaction { producer_epoch: 5, ..producer(&client, "id").await };
         let partition = broker.partition(TRANSACTIONS_TOPIC, 0).expect("led");
         let end = partition.extent().1;
@@ -159,7 +159,8 @@ fn only_a_coordinator_that_can_still_commit_returns_a_fatal_error() {
         registration.isr = [broker.node_id, FOLLOWER].into();
         registration.partition_epoch = 100;
         partition.follow_registration(broker.node_id, &registration).wake();
-        // Follower fetches that were queued in a frozen leader's sockets look recent, but no further fetch confirms its leadership.
+        // A follower fetch just before each request must not confirm leadership: it could have been queued in a frozen leader's socket.
+        // Expect NOT_COORDINATOR.
         let stale_fetch = async || fetch_as_follower(&client, &partition).await;
         assert_eq!(errors(&client, &ahead, stale_fetch).await, [ErrorCode::NotCoordinator; 5]);
 

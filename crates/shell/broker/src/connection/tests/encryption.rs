@@ -59,7 +59,7 @@ fn with_client_by_rules<F>(
 ) where
     F: Future<Output = ()> + 'static,
 {
-    // The PEM text on one line, as in a properties file.
+    // Put the PEM text on one line, as it would be in a properties file.
     let in_one_line = NODE.replace('\n', " ");
     let config = config_with(&[
         ("listeners", "PLAINTEXT://node:9092,CONTROLLER://node:9093,TLS://node:9094"),
@@ -214,7 +214,7 @@ fn s7_new_certificates_are_shown_without_a_restart() {
         assert_eq!(shown(&broker).await, of(ALICE));
         replace(NODE);
         broker.runtime.sleep(look).await;
-        // Switch to another file through a dynamic setting.
+        // Switch to another key store file through a dynamic setting.
         let refused = use_store(&broker, "/stores/other.pem").await.expect("refused");
         assert!(
             refused.contains("SSLFactory failed: listener TLS: /stores/other.pem: there is no"),
@@ -264,7 +264,7 @@ fn a_store_that_would_cut_the_broker_off_from_its_peers_is_refused() {
             refused.contains("this node could not connect to nodes with the current stores"),
             "{refused}"
         );
-        // A change of the CA in its three steps.
+        // Rotate the CA in three steps: trust both CAs, replace the certificate, then trust only the new CA.
         assert_eq!(set_location(&broker, "truststore", "/stores/both.pem").await, None);
         assert_eq!(set_location(&broker, "keystore", "/stores/other.pem").await, None);
         assert_eq!(set_location(&broker, "truststore", "/stores/other.pem").await, None);

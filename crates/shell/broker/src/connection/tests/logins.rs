@@ -159,7 +159,7 @@ fn p2_an_unauthenticated_client_has_a_deadline_and_a_size_limit() {
         let before = client.broker.runtime.now();
         let runtime = client.broker.runtime.clone();
         assert_eq!(client.refused().await, "no authentication within 60 s");
-        // A simulated timer can be 0.1 ms late.
+        // Allow a small tolerance, because a simulated timer can be 0.1 ms late.
         assert!(runtime.now().since(before).abs_diff(LOGIN_TIME).as_micros() < 1_000);
     });
     with_client(|client| async move {

@@ -104,7 +104,7 @@ impl Client {
 
 #[test]
 fn e2_a_client_gets_its_quota_and_its_neighbour_notices_nothing() {
-    // The records of the test are very old.
+    // Disable retention, because the test's records have very old timestamps.
     with_node_of(config_with(&[("log.retention.ms", "-1")]), |broker| async move {
         let runtime = &broker.runtime;
         let admin = create(&broker, &["written", "read", "free"]).await;
@@ -148,7 +148,7 @@ fn e1_an_address_that_connects_too_often_is_held_and_closed() {
         let runtime = &broker.runtime;
         let admin = create(&broker, &[]).await;
         set(&admin, "ip", None, "connection_creation_rate", 2.0).await;
-        // The initial burst allows ten seconds' worth of connections.
+        // Use up the quota's initial burst, which allows ten seconds' worth of connections.
         let mut clients = Vec::new();
         for _ in 0..20 {
             let client = Client::connect(runtime, "any").await;

@@ -1,14 +1,14 @@
 //! Moves groups and transactional ids that earlier builds stored in a different partition than Apache Kafka computes.
 //!
-//! Partitions form pairs: the misplaced keys of one belong in the other ([`partner`]). When a process first loads a partition and has
-//! the only replicas of both, it
+//! Coordinator partitions form pairs: the misplaced keys of one belong in the other ([`partner`]). When a node first loads a partition
+//! and has the only replicas of both, it moves those keys in three steps:
 //!
 //! 1. waits for open transactions with records of these keys, because their markers go to the old partition,
 //! 2. copies the records to the partner, and syncs it,
 //! 3. writes tombstones for them, and syncs these.
 //!
-//! Neither partition serves requests until both are done. So nothing changes in between, and after a crash the next start repeats the
-//! steps for the remaining keys.
+//! Neither coordinator partition of a pair serves requests until both have moved their misplaced keys. The keys therefore cannot change
+//! during the move, and after a crash the next start moves the remaining ones.
 
 mod records;
 #[cfg(test)]
@@ -32,7 +32,7 @@ use super::shard::{Message, Status};
 use super::{APPEND_VERSION, CoordinatorService};
 use records::{LiveRecords, Written};
 
-/// The delay before checking the partner partition again or retrying a write.
+/// When keys are moved between two coordinator partitions, the delay before rechecking the other partition or retrying a write.
 const RETRY: Duration = Duration::from_secs(1);
 /// How often to log that relocation is waiting for a transaction.
 const REMINDER: Duration = Duration::from_secs(60);
@@ -40,9 +40,9 @@ const REMINDER: Duration = Duration::from_secs(60);
 /// The relocation progress of a loaded partition.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    /// Misplaced keys are being moved to the partner partition.
+    /// Coordinator records that are stored in the wrong partition for their key are being moved to the correct one.
     Moving,
-    /// Done: this process writes no more keys to the partner partition.
+    /// Key relocation has finished for this coordinator partition: this process moves no more keys to its paired partition.
     Through,
 }
 
@@ -53,7 +53,7 @@ pub(super) struct Relocations {
     changed: Notify,
 }
 
-/// A coordinator that does not serve yet.
+/// The context of a coordinator that is loading its partition and does not serve requests yet.
 pub(super) struct Loading<'a, S: CoordinatorService> {
     pub(super) runtime: &'a Runtime,
     pub(super) service: &'a S,
@@ -80,7 +80,7 @@ impl Relocations {
         let pair = || topic.partition(there).ok().filter(|other| are_alone(own, other));
         let machine = match loading.read(own, S::Machine::default()).await {
             Err(LoadError::Failed(why)) => {
-                // Do not let the partner wait for a partition that failed to load.
+                // Mark relocation as done for a partition that failed to load, so that its paired partition does not wait for it.
                 self.advance(here, Stage::Through);
                 return Err(LoadError::Failed(why));
             }
@@ -104,14 +104,15 @@ impl Relocations {
             if [here, there].iter().all(|index| lock(&self.stages).get(index) == Some(&Stage::Through)) {
                 break;
             }
-            // Poll, because there is no notification when the partner goes offline.
+            // Wait with a timeout, because there is no notification when the paired partition goes offline.
             let _ = loading.runtime.timeout(RETRY, changed).await;
             loading.pause(Duration::ZERO).await?;
         }
         if own.extent().1 == end { Ok(machine) } else { loading.read(own, S::Machine::default()).await }
     }
 
-    /// Returns a partition's stage. If it has none, sets it to `first` and returns `None`.
+    /// Returns the stage that key relocation has reached for a coordinator partition. If it has not started, sets the stage to `first`
+    /// and returns `None`.
     fn advance(&self, partition: i32, first: Stage) -> Option<Stage> {
         let mut stages = lock(&self.stages);
         let before = stages.get(&partition).copied();
@@ -124,7 +125,7 @@ impl Relocations {
 
     fn finish(&self, partition: i32, moved: &Result<(), LoadError>) {
         match moved {
-            // The coordinator of the next leader epoch resumes the relocation.
+            // After losing leadership, clear the progress so that the coordinator of the next leader epoch resumes the relocation.
             Err(LoadError::Resigned) => lock(&self.stages).remove(&partition),
             _ => lock(&self.stages).insert(partition, Stage::Through),
         };
@@ -162,8 +163,8 @@ impl<S: CoordinatorService> Loading<'_, S> {
             let moved = match self.read(other, none()).await {
                 Ok(theirs) => self.copy_and_delete(keys, &ours, &theirs, other).await,
                 Err(LoadError::Resigned) => Err(ErrorCode::NotLeaderOrFollower),
-                // The target partition cannot be loaded, so it does not serve the misplaced keys either. They stay here until it is
-                // repaired.
+                // The destination coordinator partition failed to load, so it cannot serve these keys either. Leave them in this
+                // partition until it is repaired.
                 Err(LoadError::Failed(_)) => break,
             };
             let Err(error) = moved else {
@@ -191,7 +192,8 @@ impl<S: CoordinatorService> Loading<'_, S> {
         self.write(self.partition, tombstones).await
     }
 
-    /// Appends records and syncs the whole log, also in memory mode. One batch per record cannot exceed the original batch size.
+    /// Appends relocated records and syncs the log, even if acknowledgements do not normally wait for the disk. Each record gets its own
+    /// batch, so that no batch is larger than the one it came from.
     async fn write(&self, partition: &Arc<Partition>, records: Vec<Written>) -> Result<(), ErrorCode> {
         for (key, value) in records {
             let compression = Compression::of(self.service.codec());
@@ -215,7 +217,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
         while let Ok(message) = self.runtime.timeout_at(deadline, self.messages.recv()).await {
             let message = message.ok_or(LoadError::Resigned)?;
             self.status.queued.fetch_sub(1, Ordering::Relaxed);
-            // The only other message during loading is a wake-up, which can be ignored.
+            // Handle only transaction markers. The only other message during loading is a wake-up, which can be ignored.
             if let Message::EndTransaction(end, sender) = message {
                 let mut marker = end.batch(self.runtime.wall_clock_ms());
                 let append = self.partition.append_as_coordinator(
@@ -225,7 +227,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
                     None,
                 );
                 let committed = append.committed(self.runtime, self.runtime.now() + REMINDER).await;
-                // The sender may have timed out.
+                // Ignore a failure to send the result: the marker's sender may have timed out.
                 let _ = sender.send(committed.map(drop).map_err(|refused| refused.code));
                 break;
             }
@@ -237,7 +239,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
 async fn sync(partition: &Arc<Partition>) -> Result<(), ErrorCode> {
     let ((_, end), log) = (partition.extent(), Arc::clone(partition));
     let synced = partition.directory().background.run(move || log.checkpoint()).await;
-    // A log that was closed meanwhile is not synced, and gives no error.
+    // Also check the recovery point, because `checkpoint` succeeds without syncing if the log was closed meanwhile.
     let is_durable = synced.is_ok() && partition.standing().is_some_and(|it| it.recovery_point >= end);
     if is_durable { Ok(()) } else { Err(ErrorCode::KafkaStorageError) }
 }

@@ -40,8 +40,8 @@ impl LiveRecords {
         self.pending.keys().next().copied()
     }
 
-    /// The records that `target` lacks, in log order. It may hold part of an earlier copy, or records that Apache Kafka wrote in the
-    /// same directory: then the newer record wins, and the two memberships of a group are not merged.
+    /// The coordinator records that `target` lacks, in log order. `target` may already have records from an interrupted relocation or
+    /// from Apache Kafka. The newer record of a key then wins, and a group's members from the two partitions are never merged.
     pub(super) fn missing_in(&self, target: &Self) -> Vec<Written> {
         let is_copy =
             |key, theirs: &Stored| self.live.get(key).is_some_and(|ours| ours.value == theirs.value);

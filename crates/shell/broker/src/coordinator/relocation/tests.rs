@@ -60,7 +60,7 @@ impl Fixture {
         self.0.run_until(outcome).expect("the node lives")
     }
 
-    /// Simulates one run of an earlier build, then kills the node.
+    /// Runs `main` on the node to simulate what an earlier Headwater version wrote, then kills the node.
     fn earlier(&self, main: impl AsyncFnOnce(&Broker) + 'static) {
         self.life(async |broker| {
             broker.runtime.sleep(Duration::from_secs(5)).await;
@@ -93,7 +93,7 @@ async fn write(broker: &Broker, topic: &str, index: i32, (key, value): Written, 
     broker.runtime.sleep(Duration::from_millis(2)).await;
 }
 
-/// A commit on a topic that exists.
+/// Encodes an offset commit record for `group`, on a topic that exists.
 fn commit(broker: &Broker, group: &str, partition: i32, offset: i64) -> Written {
     let key = OffsetCommitKey { group: group.to_owned(), topic: OFFSETS_TOPIC.to_owned(), partition };
     let value = OffsetCommitValue {
@@ -131,7 +131,7 @@ fn relocation_survives_a_kill_or_power_loss_at_any_point() {
                 }
             }
         });
-        // The logs have six records, and relocation adds ten.
+        // Choose by seed after which write to interrupt the relocation: the logs start with six records, and relocation adds ten.
         let reached = 7 + (seed / 2) as i64 % 10;
         interrupted += ground.life(async move |broker| {
             while broker.partitions.all().iter().map(|it| it.extent().1.0).sum::<i64>() < reached {

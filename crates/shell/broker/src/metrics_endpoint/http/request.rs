@@ -52,7 +52,7 @@ pub async fn read(stream: &Transport) -> io::Result<Result<Head, Refusal>> {
         if bytes.len() > MAX_HEAD {
             return Ok(Err(Refusal::LARGE));
         }
-        // Reject other protocols immediately instead of after the timeout.
+        // An HTTP method starts with an uppercase letter. Reject any other input immediately instead of after the timeout.
         if !bytes[0].is_ascii_uppercase() {
             return Ok(Err(Refusal::MALFORMED));
         }

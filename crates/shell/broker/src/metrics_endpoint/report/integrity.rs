@@ -1,4 +1,4 @@
-//! Damaged ranges, the scrub, and committed records that a follower truncated.
+//! Log integrity metrics: damaged offset ranges, the background scrub, and committed records that a follower truncated.
 
 use headwater_runtime::metrics::Counter;
 use headwater_storage::log_directory::IntegrityCounters;
@@ -7,7 +7,7 @@ use super::Observed;
 use super::text::{Kind, Text};
 use super::topics::TopicSnapshots;
 
-/// Most samples of a family that has one for each damaged range or file.
+/// The maximum number of samples in a metric family that has one sample per damaged range or file.
 const MAX_SAMPLES: usize = 100;
 
 type Row = (&'static str, &'static str, fn(&IntegrityCounters) -> &Counter);

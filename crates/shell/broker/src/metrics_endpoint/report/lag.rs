@@ -26,7 +26,7 @@ struct Lag {
     seconds: f64,
 }
 
-/// Name, help, and the value of a sample.
+/// A lag metric family's name, help text and value function.
 type Family = (&'static str, &'static str, fn(&Lag) -> f64);
 
 /// Writes the consumer lag metrics.
@@ -40,7 +40,7 @@ pub(super) async fn write<S: Sink>(out: &mut ReportWriter<'_, S>, broker: &Broke
         let (part, table) = (std::mem::replace(&mut committed, rest), Arc::clone(&broker.partitions));
         let now_ms = broker.runtime.wall_clock_ms();
         let look = move || part.into_iter().filter_map(|of| lag(&table, of, now_ms)).collect::<Vec<_>>();
-        // A group's first unread record may no longer be in the page cache.
+        // Compute the lag on an I/O thread, because it reads the group's first unconsumed batch, which may not be in the page cache.
         lags.extend(broker.cold_reads.run(look).await);
     }
     let families: [Family; 3] = [
@@ -72,7 +72,7 @@ fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
     let name = TopicPartition { topic: topic.to_string(), partition: PartitionIndex(*index) };
     let partition = table.partition(&name)?;
     let offsets = partition.offsets(LeaderEpoch::NONE).ok()?;
-    // Records removed by retention do not count as lag.
+    // Measure lag from the log start offset if the committed offset is below it, so that records removed by retention do not count.
     let next = Offset((*committed).max(offsets.log_start.0));
     let records = (offsets.high_watermark.0 - next.0).max(0);
     let waits_since = if records == 0 {

@@ -21,7 +21,7 @@ pub(super) fn write(text: &mut Text, broker: &Broker, windows: &mut ScrapeWindow
     }
     let cpu = usage.cpu.as_secs_f64();
     text.single("process_cpu_seconds_total", Kind::Counter, "Processor time.", cpu);
-    // Not every system reports the CPU time of threads.
+    // Omit the per-core metrics on systems that do not report the CPU time of threads.
     if usage.core_cpu.is_empty() {
         return;
     }

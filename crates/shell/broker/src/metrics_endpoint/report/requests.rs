@@ -8,7 +8,7 @@ use crate::metrics::requests::{ApiMetrics, MAX_CODES, MAX_VERSIONS, Phase};
 use crate::metrics::windows::ScrapeWindows;
 use crate::metrics::{Counter, Distribution, Metrics};
 
-/// Kafka's percentiles.
+/// The latency percentiles to report, the same as Kafka's.
 pub const QUANTILES: [(f64, &str); 6] =
     [(0.5, "0.50"), (0.75, "0.75"), (0.95, "0.95"), (0.98, "0.98"), (0.99, "0.99"), (0.999, "0.999")];
 

@@ -29,7 +29,7 @@ pub struct TopicSnapshot {
     pub partitions: Vec<(Arc<Partition>, PartitionStats)>,
     /// Partitions that should be here and could not be opened.
     pub unopened: usize,
-    /// The summed counters of its partitions.
+    /// The counters of the topic's partitions, summed.
     pub counts: Counts,
 }
 

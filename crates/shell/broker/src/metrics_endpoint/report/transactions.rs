@@ -1,4 +1,4 @@
-//! Transactions that are open, and the partitions whose readers wait for one.
+//! Metrics for open transactions, and for the partitions whose `read_committed` consumers they block.
 
 use std::collections::BTreeMap;
 
@@ -12,9 +12,9 @@ use crate::broker::Broker;
 
 /// The number of partitions inspected before yielding to other tasks.
 const LOOK_AT_ONCE: usize = 512;
-/// The transaction age from which a partition is reported as held back. Shorter waits are normal.
+/// The age of an open transaction from which its partition is reported as blocking `read_committed` consumers. Shorter waits are normal.
 const HELD_BACK_MS: i64 = 10_000;
-/// The most held-back partitions that are reported, longest wait first.
+/// The maximum number of partitions reported as blocked by an open transaction, longest wait first.
 const MAX_HELD_BACK: usize = 20;
 /// The grace period after the maximum transaction timeout before a transaction counts as late (`LATE_TRANSACTION_BUFFER_MS`).
 const LATE_AFTER_MS: i64 = 5 * 60_000;
@@ -50,7 +50,7 @@ pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
             let first = open.next().and_then(|(_, id)| Some((id, producers.get(id)?.last_timestamp)));
             (count, first)
         });
-        // Other metrics report offline partitions.
+        // Skip an offline partition; other metrics report it.
         let Ok((count, first)) = found else { continue };
         transactions += count;
         oldest.extend(first.map(|(producer_id, last_ms)| OldestTransaction {
@@ -69,7 +69,8 @@ pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
     Open { transactions, late_partitions, held_back: oldest }
 }
 
-/// Adds the transactional ids, and the times at which the transactions began, as far as coordinators of this node know them.
+/// Asks this node's transaction coordinators for the transactional id and age of each open transaction. Those of other nodes'
+/// coordinators stay unchanged.
 async fn name(broker: &Broker, open: &mut [OldestTransaction], now_ms: i64) {
     if open.is_empty() {
         return;

@@ -1,5 +1,5 @@
-//! Ports of the controller's listeners that are configured as 0: the system chooses each once, and it is kept with the metadata
-//! log, since other voters find the node by it.
+//! Persists the ports of controller listeners that are configured with port 0. The OS chooses each port once, and it is stored with the
+//! metadata log, because other voters use it to reach this node.
 //!
 //! If another program has taken the stored port, a new one is chosen. Like any address change it is registered with the quorum at
 //! startup, which requires only that this node can reach the leader.
@@ -15,7 +15,7 @@ use headwater_runtime::{ListenOptions, Listener, Runtime};
 /// The file with the controller listeners' ports, one per line: `CONTROLLER=41234`. If it is missing or damaged, the next start chooses
 /// new ports.
 pub const FILE: &str = ".headwater_controller_port";
-/// The read limit, larger than any valid file.
+/// The maximum number of bytes to read from a file; larger than any valid file.
 const MAX_BYTES: u64 = 64 << 10;
 
 fn read(disk: &dyn Disk) -> BTreeMap<String, String> {

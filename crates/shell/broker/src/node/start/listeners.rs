@@ -1,4 +1,5 @@
-//! Binding the listeners. They are bound before anything accepts on them, since the quorum and the registration name their ports.
+//! Binds the listener sockets. This happens before connections are accepted, because the quorum and the broker registration need the
+//! bound ports.
 //!
 //! An empty host and `0.0.0.0` mean both address families, as in Java. IPv4 is bound first and has to succeed; IPv6 gets a second socket
 //! with the same port where the machine has it.
@@ -80,13 +81,13 @@ async fn bind_ipv6(
         Err(error) if matches!(error.kind(), ErrorKind::AddrInUse | ErrorKind::PermissionDenied) => {
             tracing::warn!(listener = %bound.name, %error, "listening on IPv4 only; clients that use IPv6 do not reach this node");
         }
-        // No client can use IPv6 either, so there is nothing to warn of.
+        // Log at debug level only: on a machine without IPv6, no client can connect over IPv6 anyway.
         Err(error) => tracing::debug!(listener = %bound.name, %error, "this machine has no IPv6"),
     }
     listener.ok()
 }
 
-/// The port that a listener really has; configured may be 0.
+/// A listener's port: the configured one, or the bound port if 0 was configured.
 pub(super) fn actual_port(bound: &[Bound], name: &str, configured: u16) -> u16 {
     let found = bound.iter().find(|bound| &*bound.name == name);
     if configured == 0 { found.map_or(0, |bound| bound.address.port()) } else { configured }

@@ -59,7 +59,7 @@ pub async fn start(runtime: &Runtime, config: NodeConfig) -> Result<Node, NodeEr
     start_with(runtime, config, StartOptions::default()).await
 }
 
-/// As [`start`], with options.
+/// Starts a node like [`start`], with options from the embedding program.
 ///
 /// # Errors
 /// See [`NodeError`].

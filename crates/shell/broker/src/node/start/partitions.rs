@@ -15,7 +15,7 @@ pub(super) async fn settle(broker: &Broker) {
 /// Waits until the records that a killed process left unsynced are durable and thus visible, so that clients do not see the high
 /// watermark move back.
 async fn wait_until_durable(broker: &Broker) {
-    // Only partitions with a single replica: waiting for followers could take indefinitely.
+    // Wait only for partitions with a single replica, because waiting for followers could take indefinitely.
     let alone = broker.partitions.all().into_iter().filter(|partition| partition.is_alone());
     let waiting: Vec<_> = alone.filter_map(|partition| partition.wait_for_end()).collect();
     for ticket in waiting {

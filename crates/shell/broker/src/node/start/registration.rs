@@ -79,8 +79,8 @@ pub(super) async fn register_broker(
     Ok(broker.runtime.spawn_local("registration", keep_registered(Arc::clone(broker), request, patience)))
 }
 
-/// Registers a running broker again if a process with one of its directories has replaced it. This process holds their locks, so the
-/// other one has ended. The next heartbeat unfences the broker.
+/// Re-registers this running broker if its registration is replaced by one that lists any of its log directories. This process holds the
+/// directory locks, so the other process must have exited. The next heartbeat unfences the broker.
 async fn keep_registered(broker: Arc<Broker>, mut request: BrokerRegistrationRequest, patience: Duration) {
     let is_own = |directory: &Uuid| broker.data.all().any(|own| own.id == *directory);
     loop {
@@ -96,8 +96,8 @@ async fn keep_registered(broker: Arc<Broker>, mut request: BrokerRegistrationReq
     }
 }
 
-/// Ends when the metadata has a newer registration of this broker that `matches`. A delayed request of the previous process can reach
-/// the controller after this one's, and every request of this process would then get STALE_BROKER_EPOCH.
+/// Waits until the metadata has a newer registration of this broker for which `matches` is true. This can happen if a delayed
+/// registration from the previous process reaches the controller last; all requests would then get STALE_BROKER_EPOCH.
 async fn replaced(broker: &Broker, matches: impl Fn(&BrokerRegistration) -> bool) {
     let (id, epoch) = (broker.node_id, broker.broker_epoch());
     let mut images = broker.quorum.images();
@@ -171,14 +171,15 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
     let (id, epoch) = (broker.node_id, broker.broker_epoch());
     let mut images = broker.quorum.images();
     let registered = images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| it.epoch == epoch));
-    // After the timeout, the heartbeats report the broker's metadata offset as it advances.
+    // Wait briefly for the registration to appear in the local metadata. A timeout is harmless: each heartbeat reports the latest
+    // metadata offset.
     let _ = broker.runtime.timeout(ASK_AGAIN, registered).await;
     loop {
         match heartbeat(broker, false).await {
             Ok(answer) if !answer.is_fenced => {}
             Ok(_) if !is_remote => return Err(NodeError::Registration("it stays fenced".to_owned())),
             Err(why) if !is_remote => return Err(NodeError::Registration(why)),
-            // The controller may have changed.
+            // Retry the heartbeat after a pause, because the active controller may have changed.
             _ => {
                 broker.runtime.sleep(ASK_AGAIN).await;
                 continue;
@@ -225,7 +226,8 @@ pub(super) async fn register_controller(
     let answer = loop {
         match broker.quorum.ask(request.clone()).await {
             Err(SubmitError::TimedOut) => {}
-            // The active controller's disk is full. This voter may be needed to elect another.
+            // If the active controller's disk is full, retry instead of failing the startup: this voter may be needed to elect another
+            // controller.
             Ok(answer)
                 if answer.error_code == ErrorCode::KafkaStorageError.code()
                     && !broker.quorum.is_only_voter() =>

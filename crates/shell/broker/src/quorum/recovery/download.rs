@@ -72,7 +72,8 @@ struct Download<'a> {
 }
 
 impl Download<'_> {
-    /// A recovered log starts after offset 0, so the response to a fetch from there names a snapshot.
+    /// Gets the id of the leader's snapshot by fetching from offset 0. A recovered metadata log starts after that offset, so the response
+    /// names a snapshot.
     async fn snapshot_id(&self) -> Result<SnapshotId, DownloadError> {
         let partition = FetchPartition {
             current_leader_epoch: self.epoch.0,

@@ -1,7 +1,8 @@
-//! Rebuilds a quorum from the metadata log of one stopped node. File operations block: no node runs beside this.
+//! Rebuilds a quorum from the metadata log of one stopped node. Blocking file I/O is acceptable here, because the node is not running.
 //!
-//! One rename commits a recovery: that of a snapshot that ends beyond the log and names this node as the only voter. The next open of
-//! the log drops the old segments, as after a snapshot fetch. Before the rename, only a copy of the log has been written.
+//! A recovery takes effect atomically when its snapshot is renamed into place. That snapshot ends beyond the log end and lists this node
+//! as the only voter, so the next open of the log drops the old segments, as after a snapshot fetch. Before the rename, only a backup of
+//! the log has been written.
 
 mod download;
 mod probe;
@@ -35,7 +36,7 @@ pub(crate) struct StoredReplica {
 }
 
 impl StoredReplica {
-    /// Opens the log as a start does.
+    /// Loads a stopped node's metadata log as startup does, and replays it to the log end offset.
     pub(crate) fn read(
         runtime: &Runtime,
         disk: &Arc<dyn Disk>,
@@ -54,7 +55,8 @@ impl StoredReplica {
         })
     }
 
-    /// The directory for the copy of the log. A repeated recovery uses the same one.
+    /// The directory name for the copy of the metadata log made during quorum recovery. It depends only on the epoch and end offset, so a
+    /// repeated recovery reuses it.
     pub(crate) fn copy_name(&self) -> String {
         stray_name(
             u128::from(self.epoch.0.unsigned_abs()) << 64 | u128::from(self.end.offset.0.unsigned_abs()),
@@ -77,7 +79,7 @@ impl StoredReplica {
         let voters = VoterSet::new([config.raft.local.clone()]);
         let membership = Membership { kraft_version: KRaftVersion::V1, voters };
         storage::write_snapshot(&**disk, id, &image, &membership, runtime.wall_clock_ms())?;
-        // Drops the old segments, and checks that the snapshot loads.
+        // Reopen the metadata log, which drops the old segments and verifies that the new snapshot loads.
         Self::read(runtime, disk, config).map(drop)
     }
 }
@@ -98,7 +100,7 @@ pub(crate) fn set_aside(runtime: &Runtime, disk: &dyn Disk) -> Result<String, Qu
     Ok(name)
 }
 
-/// Neither Headwater nor Apache Kafka opens or deletes a directory with such a name.
+/// A `-stray` directory name for a copy of the metadata log. Neither Headwater nor Apache Kafka opens or deletes such a directory.
 fn stray_name(unique: u128) -> String {
     let partition = TopicPartition { topic: METADATA_TOPIC.to_owned(), partition: PartitionIndex(0) };
     names::stray_folder_name(&partition, unique)

@@ -1,7 +1,7 @@
 //! Finds out whether a controller runs, with the credentials of a stopped node.
 //!
-//! The request is a pre-vote for an empty log, which changes no vote. It names the voter's directory, so a node that has lost its disk
-//! does not count as that voter.
+//! The probe is a Raft pre-vote request that reports an empty log, so it cannot affect an election. It includes the voter's directory id,
+//! so a node whose disk was replaced is not mistaken for that voter.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -26,11 +26,13 @@ pub(crate) enum Reply {
     Absent,
     /// The expected controller responded, with its epoch and leader.
     Present { epoch: LeaderEpoch, leader: NodeId },
-    /// The peer rejects this node's TLS or SASL settings, or is not a controller. It may still be the voter.
+    /// The probe cannot tell whether the voter is at this address: the peer rejects this node's TLS or SASL settings, or is not a
+    /// controller.
     Unclear(String),
 }
 
-/// Asks the controller at `address` in `epoch`. Without `voter`, any controller of the cluster counts.
+/// Probes the controller at `address` with a quorum request for `epoch`. If `voter` is `None`, any controller of this cluster may
+/// respond.
 pub(crate) async fn probe(
     runtime: &Runtime,
     config: &QuorumConfig,

@@ -54,7 +54,7 @@ fn config() -> QuorumConfig {
     QuorumConfig::new(local(), controller)
 }
 
-/// Writes what `storage format --standalone` would, durably.
+/// Formats the simulated disk as `storage format --standalone` does, and syncs it.
 fn format(disk: &dyn Disk) {
     let config = config();
     let records: Vec<Vec<u8>> =
@@ -214,7 +214,7 @@ fn the_first_start_writes_the_bootstrap_and_the_second_continues() {
     });
     assert!(second.same_content(&first));
     assert_eq!(second.provenance.epoch, LeaderEpoch(2));
-    // Only the control batch of the new epoch was added.
+    // The restart must have appended only the control batch of the new leader epoch.
     assert_eq!(second.provenance.offset, first.provenance.offset + 1);
 }
 
@@ -286,7 +286,7 @@ fn lives(seed: u64) -> (u64, usize) {
         let (answered, epochs) = (answered.clone(), epochs.clone());
         sim.start(node, move |runtime| async move {
             let mut config = config();
-            // Small enough that crashes hit snapshots and their cleaning too.
+            // Use small snapshot and retention limits, so that crashes also interrupt the writing and deletion of snapshots.
             config.power_lost = power_lost;
             config.snapshot_bytes = 2_000;
             config.retention = Limits { max_bytes: 4_000, max_ms: -1 };
@@ -334,10 +334,10 @@ fn one_seed_one_history() {
     assert_ne!(lives(7).0, lives(8).0);
 }
 
-/// A bootstrap of several batches is a metadata transaction: a stop in its midst leaves nothing of it.
+/// Bootstrap records that need several batches are written in a metadata transaction, so none take effect if the node stops partway.
 #[test]
 fn a_large_bootstrap_is_all_or_nothing() {
-    // The bootstrap writes one control batch, then the three batches of the metadata transaction.
+    // Fail the disk after each of the bootstrap's writes in turn: one control batch, then the three batches of the metadata transaction.
     for (written, aborted) in [(1, false), (2, true), (3, true), (4, false)] {
         let sim = Sim::new(written);
         let node = sim.add_node("node", 1);
@@ -364,7 +364,7 @@ fn a_large_bootstrap_is_all_or_nothing() {
         });
         let configs = image.configs.of(&ConfigResource::cluster()).expect("configs");
         assert_eq!(configs.len(), 25_000);
-        // Aborted records still occupy offsets.
+        // The end offset shows whether a bootstrap transaction was aborted, because its records still occupy offsets.
         assert_eq!(image.provenance.offset > Offset(30_000), aborted, "{:?}", image.provenance);
     }
 }

@@ -1,4 +1,4 @@
-//! A recovery that loses power at every point, and is repeated.
+//! Tests that a quorum recovery can be repeated after a power loss at any point.
 
 use std::sync::Arc;
 

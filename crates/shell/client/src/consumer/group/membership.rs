@@ -179,7 +179,7 @@ impl Core {
                     it.subscribe(interest, now.as_millis());
                 }
             }
-            // The member joins once the matching topics are known.
+            // For a client-side pattern, do nothing yet: the member joins once a metadata refresh has found the matching topics.
             Subscription::Matching(_) => {}
         }
         group.next_look.set(now);
@@ -207,7 +207,7 @@ impl Core {
                     .for_each(|it| it.hold = DeferredWork::Nothing);
                 self.wake.notify_one();
             }
-            // If the partitions were lost meanwhile, there is nothing left to give up.
+            // Resume the suspended revocation, unless the partitions were lost meanwhile.
             Some(Interrupted::BeforeRevocation(number, target)) if !group.borrow().is_losing() => {
                 self.revoke_except(group, number, &target);
             }

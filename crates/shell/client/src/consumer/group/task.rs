@@ -106,7 +106,7 @@ fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
     if core.cluster.now() < group.next_look.get() {
         return;
     }
-    // Prevents another refresh until this one has finished.
+    // Block further metadata refreshes until this one has finished.
     group.next_look.set(Tick::NEVER);
     let (subscription, subscribed) = {
         let membership = core.membership.borrow();

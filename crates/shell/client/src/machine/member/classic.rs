@@ -99,7 +99,7 @@ pub enum Due {
     Nothing,
     /// No request is due before this time.
     At(u64),
-    /// Send this request, and pass the number back with the response.
+    /// Send this request, and pass its sequence number back with the response so that stale responses can be ignored.
     Ask(u64, Ask),
     /// `max.poll.interval.ms` has expired and the member has left. A static member sends no LeaveGroup request.
     Leave(Option<LeaveGroupRequest>),
@@ -126,11 +126,13 @@ pub struct ClassicMember {
     /// The subscription in the last JoinGroup request.
     joined_with: Vec<String>,
     losing: bool,
-    /// The partitions owned during a join. `remembered` is the previous assignment, for sticky assignors.
+    /// The partitions that the member still owns while it rejoins the group. `remembered` is its previous assignment, for sticky
+    /// assignors.
     owned: Vec<TopicPartition>,
     remembered: Vec<TopicPartition>,
     remembered_generation: i32,
-    /// The partition counts that this member used as the leader. `led_names` also includes topics that did not exist.
+    /// The partition count of each topic when this member computed the assignment as group leader. Topics that did not exist are only in
+    /// `led_names`.
     led: Option<BTreeMap<String, i32>>,
     led_names: Vec<String>,
     work: Option<AssignmentChange>,
@@ -243,7 +245,7 @@ impl ClassicMember {
                 return Todo::Nothing;
             }
             work.number = self.group.next_number();
-            // Revoked partitions can be reassigned only after this member rejoins.
+            // Remember whether the assignment revokes any partition: the member must then rejoin so that it can be reassigned.
             work.gives_up = owned.iter().any(|key| !work.target.contains(key));
             return Todo::Revoke(work.number, work.target.clone());
         }
@@ -298,7 +300,7 @@ impl ClassicMember {
         self.led_names.clear();
     }
 
-    /// If the membership has ended, the next poll gives up all partitions.
+    /// If the membership has ended, clears the generation and makes the next poll drop all partitions as lost.
     fn note_loss(&mut self) {
         if self.group.take_lost() {
             self.forget_generation();
@@ -420,7 +422,8 @@ impl ClassicMember {
         effect
     }
 
-    /// A commit in this generation was refused.
+    /// Updates the membership after the coordinator rejected an offset commit with `code`. Ignored unless `generation` is the current
+    /// one.
     pub fn commit_refused(&mut self, generation: i32, code: ErrorCode) {
         if self.identity().is_none_or(|(current, _)| current != generation) {
             return;

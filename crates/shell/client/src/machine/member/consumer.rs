@@ -14,7 +14,8 @@
 //! | any of these | the coordinator has moved, is loading or is unreachable | the same; a full heartbeat after a back-off |
 //! | any | the member leaves | `Outside`; responses to earlier requests are ignored |
 //!
-//! In the Java client `Failed` is final. Here a new subscription, such as a corrected pattern, rejoins the group.
+//! A new subscription, such as a corrected pattern, makes a member in the `Failed` state rejoin the group. In the Java client that state
+//! is final.
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition, Uuid};
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -88,13 +89,13 @@ pub enum Due {
     Nothing,
     /// No heartbeat is due before this time.
     At(u64),
-    /// Send this heartbeat, and pass the number back with the response.
+    /// Send this heartbeat, and pass its sequence number back with the response so that stale responses can be ignored.
     Send(u64, ConsumerGroupHeartbeatRequest),
     /// Send this leave heartbeat and ignore the response.
     Leave(ConsumerGroupHeartbeatRequest),
 }
 
-/// A reconciliation under way.
+/// The progress of a group member's change from its current partitions to a newly received assignment.
 #[derive(Debug)]
 struct Reconciliation {
     number: u64,
@@ -346,7 +347,7 @@ impl ConsumerMember {
             return None;
         }
         self.epoch = response.member_epoch;
-        // The new interval is measured from when the heartbeat was sent.
+        // Schedule the next heartbeat with the coordinator's new interval, measured from when the last heartbeat was sent.
         let made_ms = self.next_ms.saturating_sub(self.interval_ms);
         self.interval_ms = u64::try_from(response.heartbeat_interval_ms).unwrap_or(0).max(1);
         self.next_ms = made_ms.saturating_add(self.interval_ms);

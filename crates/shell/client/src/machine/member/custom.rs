@@ -1,5 +1,5 @@
-//! A member of a classic group with its own protocol type, such as Connect's `connect`. It turns the phases of a
-//! [`Rebalancer`] into events, and joins only when the program has handled the event before.
+//! A member of a classic group with a custom protocol type, such as Connect's `connect`. It reports the phases of a [`Rebalancer`] as
+//! events, and joins the group only after the application has handled the previous event.
 //!
 //! | phase | the program asks for an event | gets |
 //! | --- | --- | --- |
@@ -9,8 +9,8 @@
 //! | `Stable`, a rejoin is needed | the first time / again: joins | `Rebalancing` / nothing yet |
 //! | any | after the membership has ended | `Lost` |
 //!
-//! Unlike a consumer it also counts as lost when the coordinator has not confirmed it for a whole session timeout: a leader that
-//! is cut off has to step down by itself.
+//! Unlike a consumer, this member considers its membership lost after a whole session timeout without confirmation from the coordinator,
+//! so that a leader that is cut off by a network partition steps down by itself.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ use crate::error::{Error, ErrorKind, Result};
 pub enum GroupEvent {
     /// This member leads a rebalance. The group waits until it has called `assign`.
     Elected {
-        /// The generation that begins.
+        /// The new group generation that this rebalance starts.
         generation: Generation,
         /// All members, this one included.
         members: Vec<MemberMetadata>,
@@ -65,7 +65,7 @@ pub struct Generation {
     pub leader_id: String,
 }
 
-/// A member as the leader sees it.
+/// A group member's identity and protocol metadata, as the group leader receives them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MemberMetadata {
@@ -98,7 +98,7 @@ pub(crate) enum GroupResponse {
 pub(crate) enum Action {
     /// Wait until this time, or until the state changes.
     Wait(Option<u64>),
-    /// Send this request, and pass the number back with the response.
+    /// Send this request, and pass its sequence number back with the response so that stale responses can be ignored.
     Send(u64, GroupRequest),
 }
 
@@ -106,10 +106,10 @@ pub(crate) enum Action {
 pub(crate) struct CustomMember {
     group: Rebalancer,
     protocols: Vec<JoinGroupRequestProtocol>,
-    /// The event of the current phase, until the program takes it.
+    /// The event for the current rebalance phase that has not been delivered to the application yet.
     event: Option<GroupEvent>,
     error: Option<Error>,
-    /// The program has seen a generation, so it must get an event when the membership ends.
+    /// Whether the application has been told that it joined a generation. If so, it must also get an event when the membership ends.
     is_known_as_member: bool,
     is_loss_pending: bool,
     is_rebalance_announced: bool,
@@ -144,7 +144,7 @@ impl CustomMember {
         Ok(())
     }
 
-    /// The program asks for the next event, and so has handled the previous one.
+    /// Returns the next membership event, if any. The call signals that the application has handled the previous event.
     pub(crate) fn next_event(&mut self) -> Option<Result<GroupEvent>> {
         if std::mem::take(&mut self.is_loss_pending) {
             return Some(Ok(GroupEvent::Lost));
@@ -201,7 +201,7 @@ impl CustomMember {
     pub(crate) fn next_action(&mut self, now_ms: u64) -> Action {
         let phase = self.group.phase();
         let sends_heartbeats = matches!(phase, Phase::Leading | Phase::Stable);
-        // The coordinator keeps a member whose JoinGroup or SyncGroup it is holding.
+        // Do not expire the session while a JoinGroup or SyncGroup is pending, because the coordinator keeps the member during that time.
         let can_expire =
             self.group.identity().is_some() && (sends_heartbeats || !self.group.has_request_in_flight());
         if can_expire && now_ms >= self.session_end_ms {
@@ -239,14 +239,16 @@ impl CustomMember {
             GroupResponse::Heartbeat(outcome) => {
                 let code = outcome.as_ref().map(|code| ErrorCode::from_code(*code));
                 if matches!(code, Ok(ErrorCode::None | ErrorCode::RebalanceInProgress)) {
-                    // The coordinator has restarted its timer no earlier than the request was sent.
+                    // Extend the session from the heartbeat's send time, the earliest time at which the coordinator can have restarted
+                    // its timer.
                     self.extend_session(self.sent_ms);
                 }
                 self.group.handle_heartbeat(at, outcome)
             }
         };
         if self.group.phase() == Phase::Failed {
-            // The next event rejoins. Without a back-off, a failed authentication would be retried in a busy loop.
+            // Back off after a failure, because the next `next_event` call rejoins; a failed authentication would otherwise be retried in
+            // a busy loop.
             self.group.back_off(at);
         }
         self.note_loss();

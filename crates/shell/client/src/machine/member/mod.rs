@@ -18,7 +18,7 @@ pub enum Todo {
     Nothing,
     /// Drop all partitions, which may have new owners, then call `released`.
     Lose,
-    /// Revoke the partitions that are not in this list, commit their offsets, then call `revoked` with the number.
+    /// Revoke the partitions that are not in this list, commit their offsets, then call `revoked` with this variant's `u64`.
     Revoke(u64, Vec<TopicPartition>),
     /// Apply this assignment, then call `assigned`.
     Assign(Vec<TopicPartition>),

@@ -13,7 +13,7 @@
 //! | any | FENCED_INSTANCE_ID, an error that cannot be retried | `Failed` |
 //! | any | the coordinator has moved, is loading or is unreachable | the same, after a back-off |
 //!
-//! One request is in flight at a time. It has a number, and a response with another number is stale.
+//! One request is in flight at a time. Each has a sequence number, and a response with a different number is ignored as stale.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
@@ -39,7 +39,7 @@ pub(crate) struct MemberSettings {
     pub(crate) backoff: Backoff,
 }
 
-/// Where the member is in the protocol.
+/// The member's phase in the classic rebalance protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
     Outside,
@@ -80,7 +80,7 @@ pub(super) struct Rebalancer {
     failures: u32,
 }
 
-/// Accessors, and the transitions that the owning member triggers.
+/// Accessors, and the rebalance state transitions that the group member which owns this `Rebalancer` can trigger.
 impl Rebalancer {
     pub(super) fn new(settings: MemberSettings) -> Rebalancer {
         Rebalancer {
@@ -142,7 +142,7 @@ impl Rebalancer {
         (self.phase, self.in_flight) = (Phase::Joining, None);
     }
 
-    /// The leader has computed the assignments.
+    /// Stores the assignments that this member computed as the group leader, and moves on to SyncGroup.
     pub(super) fn assign(&mut self, assignments: Vec<SyncGroupRequestAssignment>) {
         (self.phase, self.in_flight, self.assignments) = (Phase::Syncing, None, assignments);
     }
@@ -153,7 +153,7 @@ impl Rebalancer {
         self.last_number += 1;
     }
 
-    /// The member is no longer in the group and has to join again.
+    /// Marks the member as removed from the group, so that it rejoins. Clears the member id unless `keep_id` is set.
     pub(super) fn lose(&mut self, keep_id: bool) {
         self.reset(Phase::Lost);
         if !keep_id {
@@ -248,7 +248,8 @@ impl Rebalancer {
         }
     }
 
-    /// A static member does not leave: it keeps its assignment if it returns within the session timeout.
+    /// Builds the LeaveGroup request; `None` without a member id, and for a static member, which keeps its assignment if it returns
+    /// within the session timeout.
     pub(super) fn leave_request(&self, reason: &str) -> Option<LeaveGroupRequest> {
         let known = !self.member_id.is_empty() && self.settings.instance_id.is_none();
         known.then(|| LeaveGroupRequest {
@@ -294,14 +295,14 @@ impl Rebalancer {
         None
     }
 
-    /// Returns the member's assignment, or the effect of the failure.
+    /// Handles a SyncGroup response. Returns the member's assignment, or on failure any action that the caller must take.
     pub(super) fn handle_sync(
         &mut self,
         at: ResponseContext,
         outcome: Result<SyncGroupResponse>,
     ) -> std::result::Result<Vec<u8>, Option<Effect>> {
         self.assignments.clear();
-        // After a failure the rebalance may have completed without this member.
+        // Go back to JoinGroup if SyncGroup fails, because the rebalance may have completed without this member.
         self.phase = Phase::Joining;
         let response = outcome.map_err(|error| self.handle_failure(at, error))?;
         let code = ErrorCode::from_code(response.error_code);
@@ -317,8 +318,8 @@ impl Rebalancer {
     pub(super) fn handle_heartbeat(&mut self, at: ResponseContext, outcome: Result<i16>) -> Option<Effect> {
         match outcome.map(ErrorCode::from_code) {
             Ok(ErrorCode::None) => self.reset_backoff(),
-            // While the leader computes assignments, REBALANCE_IN_PROGRESS may refer to the current rebalance. SyncGroup reports a
-            // newer one.
+            // Rejoin on REBALANCE_IN_PROGRESS, except while computing assignments as the leader: the error may then refer to the current
+            // rebalance, and SyncGroup reports a newer one.
             Ok(ErrorCode::RebalanceInProgress) => self.needs_rejoin |= self.phase != Phase::Leading,
             Ok(code) => return self.handle_error_code(at, code),
             Err(error) => return self.handle_failure(at, error),

@@ -56,7 +56,7 @@ pub struct Settled<T> {
     pub partition: i32,
     /// The caller's state for each record, in record order.
     pub tickets: Vec<T>,
-    /// The result for the records.
+    /// The delivery result of the batch, which applies to all of its records.
     pub verdict: Verdict,
 }
 
@@ -80,7 +80,7 @@ enum Decision {
 }
 
 impl Decision {
-    /// Adapts the decision for a transactional producer, which cannot bump its own epoch.
+    /// Turns a retry in a new producer epoch into a failure, because a transactional producer cannot bump its own epoch.
     fn in_this_epoch(self) -> Decision {
         if let Decision::AgainInNewEpoch { .. } = self { Decision::Fail } else { self }
     }
@@ -120,7 +120,8 @@ impl<T> ProducerMachine<T> {
         let decision = if transactional { decision.in_this_epoch() } else { decision };
         batch.retry_at_ms = retry_at_ms;
         if error.is(ErrorCode::OutOfOrderSequenceNumber) {
-            // The broker keeps the producer's last five batches, and this one is not among them.
+            // OUT_OF_ORDER_SEQUENCE_NUMBER proves that no earlier attempt wrote this batch, because the broker would recognize a
+            // duplicate of the producer's last five batches.
             batch.may_be_written = false;
         }
         batch.may_be_written |= error.may_have_been_written();
@@ -128,7 +129,8 @@ impl<T> ProducerMachine<T> {
         match decision {
             Decision::Again => queue.put_back(batch),
             Decision::AgainInNewEpoch { new_id } => {
-                // Only the first rejected batch of an epoch bumps the epoch.
+                // Bump the producer epoch only for the first batch that is rejected in that epoch, not again for each batch that was in
+                // flight with it.
                 let first = !queue.restart && queue.identity == identity;
                 queue.restart = true;
                 queue.put_back(batch);
@@ -199,7 +201,7 @@ impl<T> ProducerMachine<T> {
         ];
         self.incomplete += 1;
         if let Some(queue) = self.queue(topic, partition) {
-            // The halves take the original batch's position in the queue.
+            // Enqueue both halves of the split batch at the original batch's position.
             halves.into_iter().for_each(|half| queue.put_back(half));
         }
     }
@@ -212,7 +214,8 @@ impl<T> Queue<T> {
         {
             self.known = true;
             let next = increment_sequence(stamp.sequence, batch.count);
-            // An older batch can be acknowledged after a newer one, and sequence numbers wrap around.
+            // Only move the acknowledged sequence number forward, allowing for wraparound, because an older batch can be acknowledged
+            // after a newer one.
             if next.wrapping_sub(self.acked_next) & i32::MAX < 1 << 30 {
                 self.acked_next = next;
             }
@@ -223,12 +226,12 @@ impl<T> Queue<T> {
         let may_again = batch.attempts <= retries;
         match (error.code(), batch.stamp) {
             (Some(ErrorCode::MessageTooLarge), _) if batch.count > 1 => Decision::Split,
-            // An earlier attempt has written the batch.
+            // Treat DUPLICATE_SEQUENCE_NUMBER as success, because an earlier attempt has written the batch.
             (Some(ErrorCode::DuplicateSequenceNumber), Some(_)) => Decision::Done,
             (Some(ErrorCode::OutOfOrderSequenceNumber), Some(stamp)) if may_again => {
                 let own = self.identity == Some(stamp.identity);
-                // Retry if an earlier batch is not written yet. Otherwise the broker has lost batches, or an unresolved batch has
-                // turned out to be missing, which needs a new epoch.
+                // On OUT_OF_ORDER_SEQUENCE_NUMBER, retry if an earlier batch is not written yet. Otherwise bump the producer epoch: the
+                // broker has lost batches, or a batch with an unknown outcome was never written.
                 if !self.unresolved && (self.gap || self.restart || !own || stamp.sequence != self.acked_next)
                 {
                     Decision::Again

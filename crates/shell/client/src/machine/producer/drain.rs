@@ -30,7 +30,7 @@ pub struct Sent {
     pub bytes: Rc<Vec<u8>>,
 }
 
-/// The inputs of a queue's readiness check.
+/// The time, flush state, producer identity and limits that decide whether a partition's next batch is ready to send.
 #[derive(Clone, Copy)]
 struct ReadinessInputs {
     now_ms: u64,
@@ -46,7 +46,8 @@ impl<T> Queue<T> {
     fn is_ready(&self, moment: &ReadinessInputs) -> bool {
         let limit = if moment.limits.idempotent { moment.limits.max_in_flight.min(5) } else { usize::MAX };
         let unknown = moment.limits.idempotent && !self.known;
-        // A broker deduplicates only the last five batches, so five newer ones must not overtake a retry.
+        // Send nothing else while a retry is in flight: a broker deduplicates only the last five batches, so five newer ones must not
+        // overtake it.
         let again = self.in_flight.iter().any(|batch| batch.attempts > 1);
         let alone = unknown || again || moment.limits.max_in_flight == 1;
         if self.in_flight.len() >= limit || (alone && !self.in_flight.is_empty()) {
@@ -84,7 +85,8 @@ impl<T> Queue<T> {
         settled && moment.identity.is_some() && self.identity == moment.identity
     }
 
-    /// Repairs the sequence numbers once nothing is in flight. Returns whether that needs an epoch bump.
+    /// Resolves a partition's sequence numbers after a failed batch, once no batch is in flight. Returns whether the producer epoch must
+    /// be bumped.
     fn settle_numbers(&mut self, identity: Option<Identity>) -> bool {
         if !self.in_flight.is_empty() {
             return false;
@@ -92,7 +94,8 @@ impl<T> Queue<T> {
         let numbered = self.waiting.iter().any(|batch| batch.stamp.is_some());
         if self.unresolved && !self.restart && !numbered {
             self.unresolved = false;
-            // If the later batches were written, so was the unresolved one. Otherwise its outcome stays unknown.
+            // A batch with an unknown outcome was written if the later batches were acknowledged. Otherwise restart the sequence numbers
+            // in a new producer epoch.
             self.restart = self.acked_next != self.next_sequence;
             return self.restart;
         }
@@ -122,7 +125,8 @@ impl<T> Queue<T> {
             let sequence = self.next_sequence;
             self.next_sequence = increment_sequence(sequence, batch.count);
             batch.stamp = Some(BatchSequence { identity, sequence });
-            // Copies the bytes if a connection still holds them with the previous sequence number.
+            // Write the producer id, epoch and sequence number into the batch. `make_mut` copies it if a connection still holds it with
+            // the previous sequence number.
             patch::set_producer(
                 Rc::make_mut(bytes).as_mut_slice(),
                 ProducerId(identity.id),

@@ -120,7 +120,8 @@ struct Queue<T> {
     /// Whether the broker has acknowledged a batch with this id and epoch. Until then only one batch is in flight: a broker accepts any
     /// first sequence number from an unknown producer, so the second batch could overtake the first.
     known: bool,
-    /// A batch with a sequence number will never be written. Later batches are renumbered once nothing is in flight.
+    /// Whether a failed batch has left a gap in the partition's sequence numbers. Later batches are then renumbered once nothing is in
+    /// flight.
     gap: bool,
     /// A batch's outcome is unknown. No sequence numbers are assigned until the responses for later batches resolve it.
     unresolved: bool,
@@ -159,7 +160,7 @@ impl<T> Queue<T> {
     }
 }
 
-/// The distance between batch ids. It leaves an id for every record, for use when a batch is split.
+/// The increment between consecutive batch ids. The gap leaves enough unused ids to split a batch into single records.
 const ID_STEP: u64 = 1 << 31;
 
 /// The maximum size of an encoded record, excluding its key, value and headers.
@@ -219,7 +220,7 @@ pub struct Appended {
 }
 
 impl<T> ProducerMachine<T> {
-    /// A producer without records.
+    /// Creates the state machine of a non-transactional producer, with no queued records.
     #[must_use]
     pub fn new(limits: Limits) -> ProducerMachine<T> {
         ProducerMachine {
@@ -334,7 +335,7 @@ impl<T> ProducerMachine<T> {
         queue.is_some_and(|queue| queue.open.is_some())
     }
 
-    /// The number of unsent batches for each partition of the topic that was written to.
+    /// The number of unsent batches in each partition of `topic` that this producer has used.
     pub fn waiting(&self, topic: &str) -> impl Iterator<Item = (i32, usize)> {
         let partitions = self.topics.get(topic).into_iter().flatten();
         partitions.map(|(index, queue)| (*index, queue.waiting.len() + usize::from(queue.open.is_some())))

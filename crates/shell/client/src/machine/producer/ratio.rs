@@ -6,12 +6,14 @@ use headwater_records::{Codec, Compression};
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Ratio(f32);
 
-/// The estimate falls slowly and rises fast, because a batch that is too large costs more than one that is too small.
+/// The step by which the estimated compression ratio decreases. The estimate falls slowly and rises fast, because an oversized batch
+/// costs more than an undersized one.
 const FALL: f32 = 0.005;
 const RISE: f32 = 0.05;
 /// The safety factor applied to the estimate.
 const MARGIN: f32 = 1.05;
-/// The lowest ratio. A batch is compressed as a whole when it is sent, so this limits the work to about ten times `batch.size`.
+/// The lower bound of the estimated compression ratio. A batch is compressed in one go when sent, so this limits the input of that step
+/// to about ten times `batch.size`.
 const LEAST: f32 = 0.1;
 
 impl Ratio {

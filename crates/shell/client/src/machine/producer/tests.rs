@@ -21,7 +21,7 @@ fn limits() -> Limits {
     }
 }
 
-/// One partition of the model.
+/// One partition's log in the test's broker model.
 #[derive(Default)]
 struct Log {
     records: Vec<u64>,
@@ -32,7 +32,7 @@ struct Log {
 }
 
 impl Log {
-    /// Follows Kafka's `ProducerAppendInfo.checkSequence` and duplicate detection.
+    /// Appends a batch to the model log, with Kafka's sequence check (`ProducerAppendInfo.checkSequence`) and duplicate detection.
     fn append(&mut self, bytes: &[u8]) -> Result<i64, ErrorCode> {
         let batch = BatchView::parse(bytes).unwrap();
         batch.verify_crc().unwrap();
@@ -127,7 +127,7 @@ impl World {
         self.wire.extend(sent);
     }
 
-    /// Asserts that, once all ready batches are sent, none becomes ready before the next due time.
+    /// If no batch is ready to send now, asserts that none becomes ready before the next deadline that the producer reports.
     fn rest(&mut self, now_ms: u64) {
         if self.machine.ready(now_ms, false).is_empty() {
             let due_ms = self.machine.next_due_after_ms(now_ms).unwrap_or(u64::MAX);
@@ -209,7 +209,7 @@ fn a_lost_batch_is_repeated_before_what_follows_and_written_once() {
     }
     let wire = std::mem::take(&mut world.wire);
     assert!(wire.len() >= 3);
-    // Only the first response is lost.
+    // Deliver all batches to the broker, but lose the response to the first.
     for (index, sent) in wire.iter().enumerate() {
         let outcome = world.deliver(sent);
         world.answer(sent, if index == 0 { lost() } else { outcome }, 110);
@@ -232,7 +232,7 @@ fn a_batch_without_a_producer_id_is_due_when_it_expires() {
     let mut world = World::new(limits());
     world.send(100, 0, 1);
     assert_eq!((world.machine.next_due_ms(), world.machine.next_due_after_ms(100)), (Some(105), Some(105)));
-    // `linger.ms` has passed, but there is no producer id yet.
+    // The batch is not ready although `linger.ms` has passed, because there is no producer id yet.
     assert_eq!(world.machine.ready(105, false), []);
     assert_eq!(
         (world.machine.next_due_ms(), world.machine.next_due_after_ms(105)),
@@ -344,7 +344,7 @@ fn round(seed: u64) {
         }
         world.drain(now_ms);
         world.rest(now_ms);
-        // The connection carries requests in order; when it breaks, all that is on it is lost.
+        // Deliver in-flight requests in order, and randomly break the connection, which leaves all of them without a response.
         while !world.wire.is_empty() && (calm || !random.chance(3)) {
             let sent = world.wire.remove(0);
             let retry_at = now_ms + random.below(20);
@@ -364,7 +364,8 @@ fn round(seed: u64) {
                 let codes =
                     [ErrorCode::NotEnoughReplicas, ErrorCode::NotLeaderOrFollower, ErrorCode::InvalidRecord];
                 let code = codes[random.below(3) as usize];
-                // A resigning leader also returns this error for batches that it has appended but not committed.
+                // Sometimes append the batch despite NOT_LEADER_OR_FOLLOWER, which a resigning leader also returns for appended but
+                // uncommitted batches.
                 if code == ErrorCode::NotLeaderOrFollower && random.chance(2) {
                     world.deliver(&sent);
                 }

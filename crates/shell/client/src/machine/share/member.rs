@@ -12,7 +12,8 @@ const LEAVE_EPOCH: i32 = -1;
 /// While a member has no partitions it sends heartbeats at least this often: the coordinator assigns a partition only after it has
 /// initialized its state, usually just after the join.
 const UNASSIGNED_INTERVAL_MS: u64 = 100;
-/// How many such early heartbeats follow a change of the subscription. A topic may not exist for a long time.
+/// How many heartbeats are sent at a shortened interval while the member has no assignment after a subscription change. The number is
+/// limited because a subscribed topic may not exist for a long time.
 const EARLY_HEARTBEATS: u32 = 6;
 
 #[derive(Debug)]
@@ -123,7 +124,8 @@ impl ShareMember {
         self.next_heartbeat_ms = now_ms + interval_ms;
     }
 
-    /// A heartbeat failed, with this code if the coordinator responded. Returns whether the member was removed and joins again.
+    /// Handles a failed heartbeat; `code` is set if the coordinator responded. Returns whether the member was removed from the group and
+    /// must rejoin.
     pub(crate) fn failed(&mut self, retry_at_ms: u64, code: Option<ErrorCode>) -> bool {
         let is_removed = matches!(code, Some(ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId))
             || code == Some(ErrorCode::GroupIdNotFound) && self.epoch != JOIN_EPOCH;

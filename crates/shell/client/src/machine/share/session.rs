@@ -46,7 +46,8 @@ pub(crate) fn gaps(
 pub(crate) struct Acknowledgements<T> {
     pub partition: TopicIdPartition,
     pub runs: Vec<Run>,
-    /// Receives the result. Acknowledgements without a receiver do not trigger a request of their own.
+    /// The caller that waits for the result of these share acknowledgements. With `None`, they do not trigger a request, but are sent
+    /// with the next one.
     pub receiver: Option<T>,
 }
 
@@ -108,19 +109,21 @@ impl<T> ShareSession<T> {
         self.waiting.push_back(acknowledgements);
     }
 
-    /// A fetch of `wanted` that carries the waiting acknowledgements, or those alone if nothing is wanted.
+    /// Builds the session's next request: a ShareFetch of the `wanted` partitions with the pending acknowledgements, or only the
+    /// acknowledgements if `wanted` is empty.
     pub(crate) fn next_request(&mut self, wanted: &BTreeSet<TopicIdPartition>) -> Option<SessionRequest> {
         if self.in_flight.is_some() || wanted.is_empty() && !self.has_receivers() {
             return None;
         }
         let mut request = self.take_acknowledgements();
-        // A fetch may wait for records, which would delay the acknowledgements that are still queued.
+        // Do not fetch while more acknowledgements are queued, because a long-polling ShareFetch would delay them.
         request.is_fetch = !wanted.is_empty() && !request.is_renewal && self.waiting.is_empty();
         if request.is_fetch {
             for partition in wanted.difference(&self.partitions) {
                 request.partitions.entry(*partition).or_default();
             }
-            // Naming a partition adds it to the session, even if it is named only for its acknowledgements.
+            // The broker adds every partition in a ShareFetch to the session, so list those sent only for their acknowledgements as
+            // forgotten.
             self.partitions.extend(request.partitions.keys());
             request.forgotten = self.partitions.difference(wanted).copied().collect();
             self.partitions.clone_from(wanted);
@@ -128,7 +131,8 @@ impl<T> ShareSession<T> {
         Some(request)
     }
 
-    /// The next step of closing: the final request has the last acknowledgements, and releases all other records.
+    /// Builds the next request for closing the share session. The final request carries the last acknowledgements and releases all other
+    /// records.
     pub(crate) fn closing_request(&mut self) -> Option<SessionRequest> {
         if self.in_flight.is_some() || self.epoch == INITIAL_EPOCH {
             return None;
@@ -165,7 +169,8 @@ impl<T> ShareSession<T> {
         request
     }
 
-    /// The response has no top-level error. Returns the acknowledgements that it has results for.
+    /// Advances the share session after a response without a top-level error. Returns the acknowledgements that the response has results
+    /// for.
     pub(crate) fn succeeded(&mut self) -> Vec<Acknowledgements<T>> {
         if self.epoch == FINAL_EPOCH {
             return self.lost();
@@ -174,7 +179,8 @@ impl<T> ShareSession<T> {
         self.in_flight.take().unwrap_or_default()
     }
 
-    /// The request failed as a whole, so the next one opens a new session. Returns all acknowledgements: they have failed too.
+    /// Resets the share session after a request failed as a whole, so that the next one opens a new session. Returns all in-flight and
+    /// queued acknowledgements, which have failed too.
     pub(crate) fn lost(&mut self) -> Vec<Acknowledgements<T>> {
         let old = std::mem::replace(self, Self { generation: self.generation + 1, ..Self::default() });
         old.in_flight.into_iter().flatten().chain(old.waiting).collect()

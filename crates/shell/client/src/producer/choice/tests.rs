@@ -38,7 +38,7 @@ fn keys_go_where_the_reference_sends_them() {
     let topic = topic(&[Some(1); 100]);
     let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     let chosen = choice.partition(&topic, Some(b"21"), 5, |_| false);
-    // The value of `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100` in the Java client.
+    // Expect the partition that the Java client chooses: `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100`.
     assert_eq!(chosen, PartitionChoice { partition: (-973932308 & i32::MAX) % 100, sticky: false });
     let mut deaf = PartitionChooser::new(Partitioner::Default, true, 100);
     assert_eq!(
@@ -90,7 +90,7 @@ fn fewer_records_go_where_many_batches_wait() {
     assert_eq!(count(&mut choice), [40; 3]);
     choice.set_loads("t", Some(&[(0, 0), (1, 3), (2, 1)]), 3);
     assert_eq!(count(&mut choice), [120 * 4 / 8, 120 / 8, 120 * 3 / 8]);
-    // Partition 1 is unreachable.
+    // Omit partition 1 from the queue lengths, as if it were unreachable; it must then get no records.
     choice.set_loads("t", Some(&[(0, 2), (2, 2)]), 3);
     assert_eq!(count(&mut choice), [60, 0, 60]);
     choice.set_loads("t", Some(&[(0, 2), (1, 2), (2, 2)]), 3);
@@ -118,7 +118,7 @@ fn ask(questions: &str) -> Option<Vec<String>> {
     };
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
     let folder = headwater_testkit::TempDir::new("choices");
-    // Compiled and loaded with Kafka's classes, so that it can override package-private methods.
+    // Compile `Choices.java` and load it together with Kafka's classes, so that it can override package-private methods.
     let classes = jars.join("*");
     let compiled =
         Command::new("javac").arg("-d").arg(&*folder).arg("-cp").arg(&classes).arg(program).output();

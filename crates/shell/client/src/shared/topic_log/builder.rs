@@ -94,7 +94,7 @@ impl TopicLogBuilder {
             .set("acks", "all")
             .set("enable.idempotence", true);
         if !producer.options.settings.properties().contains_key("linger.ms") {
-            // Every write is awaited, so lingering would only delay it.
+            // Default `linger.ms` to 0: every write is awaited, so lingering would only delay it.
             producer = producer.linger(Duration::ZERO);
         }
         let admin = AdminBuilder { options: self.options.for_role(Role::Admin) };

@@ -18,7 +18,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::net::routing::Target;
 use crate::producer::RecordMetadata;
 
-/// The versions of Produce that name topics.
+/// The range of Produce versions that identify topics by name instead of by topic id.
 const PRODUCE_VERSIONS: (i16, i16) = (3, 12);
 
 /// Writes to partition 0 of a [`TopicLog`] until the next exclusive writer with the same `transactional.id` fences it.
@@ -26,8 +26,8 @@ const PRODUCE_VERSIONS: (i16, i16) = (3, 12);
 /// Unlike [`super::TopicLogWriter`] it leaves no transaction markers and no aborted records. Use it for a topic that other programs
 /// read with `isolation.level=read_uncommitted`.
 ///
-/// The fence holds while the brokers remember both ids: `transactional.id.expiration.ms` after the writer was made, and
-/// `producer.id.expiration.ms` after its last write. Replace a long-lived writer well before then.
+/// Fencing works only while the brokers remember the transactional id and the producer id: for `transactional.id.expiration.ms` after the
+/// writer was created, and `producer.id.expiration.ms` after its last write. Replace a long-lived writer well before then.
 #[derive(Debug)]
 pub struct ExclusiveWriter {
     log: TopicLog,
@@ -37,8 +37,9 @@ pub struct ExclusiveWriter {
 }
 
 impl TopicLog {
-    /// Fences the previous exclusive writer by writing `first`, which should have no effect on the state, and reads the log up to it. The
-    /// state is then complete, and no earlier writer with this id can change it. Creates the topic if it does not exist.
+    /// Creates an exclusive writer and fences the previous one by writing `first`, which should be a no-op entry. The log is read up to
+    /// that entry, so the application's state is then current, and no earlier writer with this transactional id can change it. Creates
+    /// the topic if it does not exist.
     ///
     /// # Errors
     /// As [`ExclusiveWriter::write_all`]; a missing WRITE permission on the transactional id.

@@ -71,8 +71,8 @@ impl LogEntry {
 /// A compacted topic that is read from its start and then followed. A callback applies each committed record to the program's
 /// state, in the order of its partition. Cheap to clone; reading stops when the last clone is dropped.
 ///
-/// The state should change only in the callback. A write returns after the callback has seen it, so every instance of a program
-/// applies the same records in the same order, its own included.
+/// The program's state should change only in the record callback. A write returns after the callback has applied it, so every instance of
+/// the program applies the same records, including its own, in the same order.
 ///
 /// ```no_run
 /// use std::collections::BTreeMap;
@@ -93,9 +93,9 @@ impl LogEntry {
 /// # Ok(()) }
 /// ```
 ///
-/// Each step of a call waits at most `default.api.timeout.ms`, and a write `delivery.timeout.ms`. Two failures are permanent, and
-/// every later call returns [`crate::ErrorKind::IllegalState`]: the callback panicked, or the topic was deleted and created again.
-/// The state is then out of date; open a new log with an empty one.
+/// Each step of a `TopicLog` call waits at most `default.api.timeout.ms`, and a write at most `delivery.timeout.ms`. If the record
+/// callback panics or the topic is deleted and recreated, every later call returns [`crate::ErrorKind::IllegalState`]. The state built by
+/// the callback is then stale; open a new log with empty state.
 #[derive(Clone)]
 pub struct TopicLog {
     reader: Remote<Reader>,
@@ -156,7 +156,7 @@ impl TopicLog {
     /// Stops reading and closes the connections, for all clones. The callback is not called after this returns.
     #[boxed(Send)]
     pub async fn close(&self) {
-        // An error means that the thread has ended, and the reader with it.
+        // Ignore an error: it means that the client thread has ended, which has already stopped the reader.
         let _ = self.reader.ask("close", async |reader: Rc<Reader>| reader.close()).await;
     }
 }

@@ -37,7 +37,7 @@ pub(super) struct Clients {
     pub(super) producer: ProducerConfig,
 }
 
-/// Stops the log when it is dropped.
+/// The reader of a topic log. Dropping the reader stops the topic log.
 pub(super) struct Reader(Rc<Log>);
 
 pub(super) struct Log {
@@ -58,7 +58,7 @@ pub(super) struct Log {
 struct Progress {
     /// The topic that is read, once it is found and verified.
     topic: Option<TopicInfo>,
-    /// The callback has seen everything before these offsets.
+    /// For each partition, the offset before which all records have been passed to the application's callback.
     applied: Positions,
     /// How many reads have failed, and the last error.
     failures: u64,
@@ -83,7 +83,7 @@ impl Reader {
         runtime.spawn_detached("topic-log", async move {
             select2(follower.stopped.notified(), follower.follow(apply)).await;
             follower.admin.close();
-            // Without a group there is nothing to commit, so this cannot fail.
+            // Closing the consumer cannot fail, because it has no group and so no offsets to commit.
             let _ = follower.consumer.end().await;
             if let Some(producer) = follower.producer.get() {
                 producer.close().await;
@@ -107,7 +107,7 @@ impl Drop for Reader {
     }
 }
 
-/// The operations that `TopicLog` handles run on the client thread.
+/// The implementation of the `TopicLog` methods, which runs on the client thread.
 impl Log {
     pub(super) async fn read_to_end(&self) -> Result<()> {
         let deadline = self.deadline();
@@ -153,7 +153,7 @@ impl Log {
         let outcome = if written.iter().any(|record| record.offset < 0) {
             self.read_to_end().await
         } else {
-            // The offsets of a partition ascend, so its last one remains in the map.
+            // Wait for the last written record of each partition. Offsets ascend, so collecting them into a map keeps the highest.
             let end =
                 |record: &RecordMetadata| (partition(&record.topic, record.partition), record.offset + 1);
             self.read_up_to(&written.iter().map(end).collect()).await
@@ -192,7 +192,7 @@ impl Log {
                     return Err(cause.into_iter().fold(error, Error::caused_by));
                 }
             }
-            // The next iteration reports the timeout.
+            // Ignore a timeout here; the next iteration checks the deadline and returns the error.
             let _ = self.runtime().timeout_at(deadline, changed).await;
         }
     }
@@ -223,7 +223,7 @@ impl Log {
 
     fn check_topic_id(&self, id: Uuid) -> Result<()> {
         let known = self.progress.borrow().topic.map_or(id, |known| known.id);
-        // Old brokers have no topic ids.
+        // Detect a recreated topic only if both topic ids are known; old brokers report none.
         if known != id && !known.is_zero() && !id.is_zero() {
             let message = format!("topic {} was deleted and created again", self.spec.name);
             self.stop(Error::new(ErrorKind::IllegalState, message));
@@ -246,7 +246,7 @@ impl Log {
         while self.check_running().is_ok() {
             let mut outcome = self.apply_next(next_refresh, &mut apply).await;
             if outcome.is_ok() && self.runtime().now() >= next_refresh {
-                // Partitions may have been added.
+                // Refresh the topic's metadata periodically, to start reading any added partitions.
                 outcome = self.refresh_topic(true, self.deadline()).await.map(drop);
                 next_refresh = self.runtime().now() + max_age;
             }

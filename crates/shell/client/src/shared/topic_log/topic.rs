@@ -1,4 +1,4 @@
-//! The topic of a log: found, created and verified (Kafka's `TopicAdmin`).
+//! Looks up, creates and verifies the topic of a `TopicLog` (Kafka's `TopicAdmin`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ pub(super) const CLEANUP_POLICY: &str = "cleanup.policy";
 /// The default replication factor of a new topic, capped at the number of brokers.
 const DEFAULT_REPLICAS: usize = 3;
 
-/// The required properties of the topic.
+/// The name, partition count, replication factor and settings of a topic log's backing topic.
 #[derive(Clone, Debug)]
 pub(super) struct TopicSpec {
     pub(super) name: String,

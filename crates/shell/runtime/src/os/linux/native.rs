@@ -12,7 +12,7 @@ use rustix::time::{ClockId, clock_gettime};
 pub(crate) use super::page_cache::read_uncached;
 use crate::usage::ProcessUsage;
 
-/// This system's own errors of `accept` that concern only one pending connection.
+/// Linux-specific `accept` errors that affect only one pending connection, not the listener.
 pub(crate) const OTHER_ACCEPT_ERRORS: &[Errno] = &[Errno::NONET];
 
 /// The runtime's only clock, for both readings and timers. It is the clock of [`std::time::Instant`] as an integer: requests read the
@@ -57,7 +57,7 @@ pub fn process_start_time(pid: u32) -> Option<String> {
     // The command name, in parentheses, can contain any character. The start time is field 22, the 20th after the name.
     let (_, rest) = text.rsplit_once(')')?;
     let mut fields = rest.split_whitespace();
-    // A zombie has exited, although it has not been reaped yet.
+    // Treat a zombie process as exited, although it has not been reaped yet.
     if fields.next()? == "Z" {
         return None;
     }

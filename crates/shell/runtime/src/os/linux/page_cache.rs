@@ -16,7 +16,7 @@ const PROBE_STEP: u64 = 256 << 10;
 /// Alignment of memory, position and length for `O_DIRECT`: a multiple of the usual logical block sizes.
 const DIRECT_ALIGNMENT: usize = 4096;
 
-/// Cleared when the system does not know (or forbids) `cachestat`.
+/// Whether to use the `cachestat` system call. Cleared if the kernel lacks or forbids it.
 static CACHESTAT_WORKS: AtomicBool = AtomicBool::new(true);
 
 pub(super) fn is_cached(file: FileRef<'_>, offset: u64, len: u64) -> bool {
@@ -34,11 +34,12 @@ pub(super) fn is_cached(file: FileRef<'_>, offset: u64, len: u64) -> bool {
             Err(error) if matches!(error.raw_os_error(), Some(libc::ENOSYS | libc::EPERM)) => {
                 CACHESTAT_WORKS.store(false, Ordering::Relaxed);
             }
-            // The file system does not support `cachestat`: rely on the probes.
+            // If the file system does not support `cachestat`, use only the non-blocking test reads below to check the page cache.
             Err(_) => {}
         }
     }
-    // `cachestat` also counts pages that are still being read. The probes detect those; if they are unsupported, the count decides.
+    // `cachestat` also counts pages that are still being read from disk, so probe sample positions too. If probing is unsupported, use
+    // the `cachestat` result alone.
     all_pages != Some(false) && probes(offset, len).all(|at| probe(file, at).or(all_pages) == Some(true))
 }
 
@@ -51,7 +52,7 @@ fn probes(offset: u64, len: u64) -> impl Iterator<Item = u64> {
 /// Whether a byte can be read without waiting; `None` where the file system cannot tell.
 fn probe(file: FileRef<'_>, position: u64) -> Option<bool> {
     match read_once(file, &mut [0], position) {
-        // A read at the end of the file does not block either.
+        // The end of the file counts as cached, because a read there does not block.
         NowaitRead::Bytes(_) | NowaitRead::End => Some(true),
         NowaitRead::Cold => Some(false),
         NowaitRead::Unknown => None,
@@ -74,12 +75,12 @@ fn read_once(file: FileRef<'_>, buffer: &mut [u8], position: u64) -> NowaitRead 
         rustix::io::preadv2(file.descriptor(), parts, position, ReadWriteFlags::NOWAIT)
     };
     match retry_on_intr(read) {
-        // Linux 5.9 and 5.10 also return 0 if the read would block.
+        // Confirm the end of the file from its length, because Linux 5.9 and 5.10 also return 0 if the read would block.
         Ok(0) if file.len().is_ok_and(|len| position >= len) => NowaitRead::End,
         Ok(0) => NowaitRead::Cold,
         Ok(count) => NowaitRead::Bytes(count),
         Err(Errno::OPNOTSUPP | Errno::NOSYS | Errno::INVAL) => NowaitRead::Unknown,
-        // Ignore the error: if it is a real fault, the blocking read reports it.
+        // Treat any other error as a page cache miss. If the fault is real, the subsequent blocking read reports it.
         Err(_) => NowaitRead::Cold,
     }
 }
@@ -87,7 +88,7 @@ fn read_once(file: FileRef<'_>, buffer: &mut [u8], position: u64) -> NowaitRead 
 /// How many pages of the range are in the page cache: `cachestat`, Linux 6.5.
 #[allow(unsafe_code)]
 fn cached_pages(file: BorrowedFd<'_>, offset: u64, len: u64) -> io::Result<u64> {
-    /// `cachestat` has the same number on every architecture with the common table.
+    /// The Linux system call number of `cachestat`, which is the same on all architectures that use the common system call table.
     const SYS_CACHESTAT: libc::c_long = 451;
     let range = [offset, len];
     let mut statistics = [0_u64; 5];
@@ -106,7 +107,8 @@ pub(super) fn read_nowait(file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> 
             NowaitRead::Bytes(count) => filled += count,
             NowaitRead::End => break,
             NowaitRead::Cold => return Ok(None),
-            // A file system without non-blocking reads may still support `cachestat`.
+            // The file system lacks non-blocking reads: check the page cache with `cachestat`, and use an ordinary read if the range is
+            // cached.
             NowaitRead::Unknown => {
                 let is_cached = is_cached(file, offset, buffer.len() as u64);
                 return is_cached.then(|| file.read_blocking(buffer, offset)).transpose();
@@ -141,7 +143,7 @@ fn read_direct(file: BorrowedFd<'_>, buffer: &mut [u8], position: u64) -> Result
     let padding = memory.as_ptr().addr().wrapping_neg() % DIRECT_ALIGNMENT;
     let blocks = &mut memory[padding..padding + len];
     let mut filled = 0;
-    // A read that ends inside a block has reached the end of the file.
+    // Stop after a read that ends inside a block, because it has reached the end of the file.
     while filled < len && filled % DIRECT_ALIGNMENT == 0 {
         let at = position - before as u64 + filled as u64;
         match retry_on_intr(|| rustix::io::pread(file, &mut blocks[filled..], at))? {

@@ -45,7 +45,8 @@ pub(super) struct Member {
     id: String,
     instance: Option<String>,
     generation: i32,
-    /// The group's generation sequence (`GroupHistory::count`) when this member sent JoinGroup.
+    /// The value of `GroupHistory::count` when this member sent JoinGroup. If it has changed, the group's generation numbers may have
+    /// restarted.
     count: Option<u64>,
     positions: BTreeMap<PartitionId, i64>,
     /// The size of the topics that this member assigned as leader, to detect added partitions.
@@ -192,7 +193,8 @@ impl Member {
                 let group = history.group(&self.group.id);
                 let floor = match self.plan.mixed {
                     false => newest,
-                    // Members of a consumer group may be in different epochs, so compare only with this member's own.
+                    // In a mixed-protocol group, members may be in different epochs, so compare the new generation only with this
+                    // member's previous one.
                     true if self.count.is_some() && self.count == group.count() => self.generation,
                     true => -1,
                 };
@@ -362,8 +364,8 @@ impl Member {
         if answer.error_code == 0
             && !self.group.given_away(self.number, asked, places.iter().copied()).is_empty()
         {
-            // As in Apache Kafka, a loading coordinator accepts every heartbeat. Only a loaded coordinator's response confirms
-            // ownership.
+            // Confirm with OffsetFetch that the coordinator has loaded, then repeat the heartbeat. As in Apache Kafka, a loading
+            // coordinator accepts every heartbeat, which does not confirm partition ownership.
             let (topics, version) = (self.group.topics.borrow().clone(), self.versions.fetch);
             match offsets::fetch(&self.client, connection, version, &self.group.id, &topics, &places).await? {
                 Ok(_) => answer = connection.ask(self.versions.heartbeat, &request).await?,

@@ -113,8 +113,8 @@ impl Group {
         self.standings.borrow_mut().insert(number, standing);
     }
 
-    /// The coordinator accepted a heartbeat that a member sent at `asked` while owning `places`. Records a violation if another member
-    /// was assigned one of them before that time.
+    /// Checks for double ownership after the coordinator accepted a heartbeat that a member sent at time `asked` while owning the
+    /// partitions `places`. Records a violation if one of them was already assigned to another member.
     pub(crate) fn confirmed(&self, number: u64, asked: Tick, places: impl Iterator<Item = PartitionId>) {
         for (place, other) in self.given_away(number, asked, places) {
             let what = format!("{place} is owned by member {number}, but was assigned to member {other}");

@@ -183,14 +183,15 @@ impl Member {
                 let history = &self.client.history;
                 history.borrow_mut().group(&self.group.id).told(incarnation, epoch, answer.member_epoch);
                 self.epoch = answer.member_epoch;
-                // The member also owned the partitions that this response revokes, until now.
+                // Check for double ownership of all partitions in the heartbeat, including those that the response revokes, because the
+                // member owned them until now.
                 self.group.confirmed(self.number, asked, said.into_keys());
                 self.take(connection, answer.assignment).await?;
             }
             ErrorCode::UnknownMemberId | ErrorCode::FencedMemberEpoch => self.abandon(),
-            // The member was removed, and the group then became a classic group.
+            // Drop the membership: this member was removed, and the group then became a classic group.
             ErrorCode::GroupIdNotFound if self.plan.mixed => self.abandon(),
-            // The instance id is in use until the previous member's session expires.
+            // Wait and rejoin, because the instance id stays in use until the previous member's session expires.
             ErrorCode::UnreleasedInstanceId => {
                 self.abandon();
                 self.client.pause(RETRY_PAUSE).await;
@@ -223,7 +224,7 @@ impl Member {
             if revoked && self.random.chance(2) {
                 self.commit(connection).await?;
                 if self.epoch == JOINS {
-                    // The commit revealed that the member was removed.
+                    // Ignore the assignment, because the OffsetCommit response showed that the member was removed from the group.
                     return Ok(());
                 }
             }
@@ -242,7 +243,7 @@ impl Member {
             }
         }
         let topics = self.group.topics.borrow();
-        // The coordinator may not have revoked the partitions of a deleted topic yet.
+        // Omit partitions of deleted topics, which the coordinator may not have revoked yet.
         let places =
             self.owned.keys().copied().filter(|place| topics.iter().any(|topic| topic.id == place.topic));
         let places = places.collect();
@@ -253,7 +254,8 @@ impl Member {
 
     async fn begin(&mut self, connection: &mut Connection, new: &[PartitionId]) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
-        // A topic may be assigned before its creator has received the CreateTopics response.
+        // Start at offset 0, and fetch committed offsets only for known topics: a topic may be assigned before its creator has received
+        // the CreateTopics response.
         let positions: BTreeMap<PartitionId, i64> = new.iter().map(|place| (*place, 0)).collect();
         let known: Vec<PartitionId> =
             new.iter().copied().filter(|place| topics.iter().any(|topic| topic.id == place.topic)).collect();
@@ -293,7 +295,7 @@ impl Member {
         };
         let to = (place.partition, position);
         match offsets::commit(&self.client, connection, self.commit_version, &by, &topic, to).await? {
-            // The next heartbeat updates a stale epoch.
+            // Ignore STALE_MEMBER_EPOCH, because the next heartbeat updates the member epoch.
             ErrorCode::None | ErrorCode::StaleMemberEpoch => {}
             ErrorCode::UnknownMemberId | ErrorCode::FencedMemberEpoch | ErrorCode::FencedInstanceId => {
                 self.abandon();

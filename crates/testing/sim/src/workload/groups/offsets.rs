@@ -23,10 +23,10 @@ use crate::history::groups::{FetchedOffset, LateCommit, SentCommit};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Classic,
-    /// Members may legitimately be in different epochs.
+    /// A KIP-848 consumer group, whose members may legitimately be in different epochs.
     Modern,
-    /// Like `Modern`, and epochs restart when an empty group changes protocol. A partition's commits are still ordered: its owner sends
-    /// none until all commits of previous owners have arrived.
+    /// A group that uses both the classic and the KIP-848 protocol. Member epochs may differ, and restart when the empty group changes
+    /// protocol. A partition's commits are still ordered: its owner sends none until all commits of previous owners have arrived.
     Mixed,
 }
 
@@ -185,7 +185,7 @@ pub(super) async fn fetch(
             let place = PartitionId { topic: topic.id, partition: part.partition_index };
             positions.insert(place, part.committed_offset.max(0));
             let mut history = client.history.borrow_mut();
-            // Deleting a topic also deletes its committed offsets.
+            // Do not check the offsets of a topic that may be deleted, because deleting it also deletes its committed offsets.
             if history.topics.get(&topic.id).is_none_or(|topic| topic.deleting) {
                 continue;
             }

@@ -87,7 +87,8 @@ async fn offsets(
     Err(Lost(format!("offsets of {id}: {}", code.name())))
 }
 
-/// Records an admin client's offsets for the same checks as a member's: no acknowledged commit may be missing.
+/// Adds the group offsets that an admin client fetched to the history, so that they are checked for lost commits like those that a member
+/// fetched.
 fn note_offsets(client: &Client, id: &str, offsets: &BTreeMap<(String, i32), (i64, String)>) {
     let mut history = client.history.borrow_mut();
     let incarnation = history.incarnation();

@@ -103,9 +103,9 @@ pub async fn transactions(client: Client, switch: Switch, plan: Plan, written: R
     }
     let mut ids: Vec<u32> = (0..plan.ids).collect();
     while switch.stage() == Stage::Running {
-        // The next iteration retries after a failure.
+        // Ignore a failed OffsetFetch; the next iteration retries it.
         let _ = requests::fetch_offsets(&client, &topic, &ids).await;
-        // Rotate, because in a cluster the request goes to the first group's coordinator.
+        // Rotate the ids so that every coordinator is queried: in a cluster, OffsetFetch goes to the first group's coordinator.
         ids.rotate_left(1);
         client.pause(Duration::from_millis(60)).await;
     }

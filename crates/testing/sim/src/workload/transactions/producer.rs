@@ -25,7 +25,7 @@ const MAX_TRANSACTIONS: u64 = 60;
 /// The parameters of a transactional producer.
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
-    /// The number of its transactional id.
+    /// The index of the producer's transactional id.
     id: u32,
     /// The producer uses transaction protocol version 2 (KIP-890).
     second: bool,
@@ -37,9 +37,9 @@ pub(super) struct Plan {
     think: Duration,
     /// The maximum pause before the producer reinitializes its transactional id.
     rest: Duration,
-    /// See [`super::Plan`].
+    /// Whether requests sent on an abandoned connection may arrive much later; see [`super::Plan`].
     late_requests: bool,
-    /// See [`super::Plan`].
+    /// Whether the wall clock may jump, which affects transaction timeouts; see [`super::Plan`].
     clock_jumps: bool,
 }
 
@@ -89,7 +89,7 @@ impl Plan {
 pub(super) enum Ended {
     /// The producer lost the transaction, or its state is unknown. The producer must reinitialize.
     Gone,
-    /// The scenario is over.
+    /// The producer stops because the simulation scenario has ended.
     Over,
 }
 
@@ -111,9 +111,10 @@ pub(super) struct Producer {
     identity: ProducerIdAndEpoch,
     /// The next sequence of each partition.
     sequences: Vec<i32>,
-    /// The id's InitProducerId request count when this producer initialized, if its request was the last and none was pending.
+    /// The number of InitProducerId requests for the transactional id when this producer initialized; `None` if another such request
+    /// overlapped its own.
     initializations: Option<u64>,
-    /// When its transaction began.
+    /// The start time of the producer's current transaction.
     began: Tick,
 }
 
@@ -149,7 +150,7 @@ impl Producer {
                     break;
                 }
             }
-            // Another producer may take the id meanwhile.
+            // Pause before reinitializing, so that another producer can take over the transactional id.
             self.client.pause(self.plan.rest).await;
         }
     }
@@ -225,7 +226,8 @@ impl Producer {
                 self.client.pause(RETRY_PAUSE).await;
                 continue;
             }
-            // The order in which the coordinator handles concurrent requests is unknown.
+            // Record whether this is the only pending InitProducerId request for the transactional id, because the coordinator may handle
+            // concurrent ones in any order.
             let (number, asks_alone) = {
                 let mut history = self.client.history.borrow_mut();
                 let counts = history.transactions.initializations.entry(id).or_default();
@@ -272,7 +274,7 @@ impl Producer {
         self.client.history.borrow_mut().transactions.initialized(self.plan.id, identity);
     }
 
-    /// Whether it is known already that another producer has begun to use the id.
+    /// Whether the history shows that a newer producer has taken over the transactional id.
     fn is_fenced(&self) -> bool {
         let history = self.client.history.borrow();
         history.transactions.newest.get(&self.plan.id).is_some_and(|newest| *newest > self.identity)
@@ -297,7 +299,8 @@ impl Producer {
             return Verdict::Done;
         }
         self.client.tell(format_args!("{api} of {} {:?}: {}", self.plan.id, self.identity, code.name()));
-        // CONCURRENT_TRANSACTIONS means that the previous transaction's markers are still being written.
+        // Retry transient errors, including CONCURRENT_TRANSACTIONS, which means that the previous transaction's markers are still being
+        // written.
         if code == ErrorCode::ConcurrentTransactions || is_passing(code) {
             return Verdict::Again;
         }
@@ -333,7 +336,7 @@ impl Producer {
         if committed {
             self.set_outcome(number, Outcome::Unknown);
         }
-        // `may_be_over`: an earlier attempt may have succeeded.
+        // `may_be_over` is set after a lost EndTxn response, because that request may have ended the transaction.
         let (mut may_be_over, mut changed) = (false, false);
         while self.switch.stage() != Stage::Over {
             let was_fenced = self.is_fenced();
@@ -347,7 +350,8 @@ impl Producer {
             else {
                 may_be_over = true;
                 if self.plan.late_requests && !self.plan.second {
-                    // Before KIP-890, the lost request could end the next transaction.
+                    // Reinitialize the producer instead of retrying: before KIP-890, the delayed EndTxn request could end the next
+                    // transaction.
                     return Err(Ended::Gone);
                 }
                 if committed && self.random.chance(4) {
@@ -356,7 +360,7 @@ impl Producer {
                 continue;
             };
             if changed && answer.error_code == ErrorCode::InvalidTxnState.code() {
-                // The earlier commit request succeeded.
+                // The abort was rejected because the earlier commit, whose response was lost, had succeeded. Reinitialize the producer.
                 return Err(Ended::Gone);
             }
             match self.verdict("EndTxn", answer.error_code) {

@@ -17,12 +17,12 @@ pub(super) const GROUP: i8 = 0;
 /// The FindCoordinator key type for a transactional id.
 pub(super) const TRANSACTION: i8 = 1;
 
-/// The transactional id with a number.
+/// The name of the transactional id with index `id`.
 pub(super) fn transactional_id(id: u32) -> String {
     format!("exact{id}")
 }
 
-/// The group whose offsets are part of an id's transactions.
+/// The consumer group whose offsets are committed in the transactions of transactional id `id`.
 pub(super) fn group(id: u32) -> String {
     format!("consumed{id}")
 }

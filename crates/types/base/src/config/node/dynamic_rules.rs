@@ -52,7 +52,7 @@ pub struct BrokerChange<'a> {
     pub current: &'a NodeConfig,
     /// All entries of the resource after the change.
     pub entries: &'a Entries,
-    /// Whether the resource is one broker, not all.
+    /// Whether the configuration change targets a single broker instead of the cluster-wide default.
     pub of_one: bool,
     /// The valid entries of the other level: the cluster default for a per-broker change, otherwise this broker's.
     pub other: &'a Entries,
@@ -145,7 +145,8 @@ fn check_together(values: &Values, file: &NodeConfig) -> Result<(), ConfigError>
     rules::cordoned_log_dirs(values, &file.log_dirs).map_err(requirement)
 }
 
-/// Checks the rules of the components that would be reconfigured.
+/// Validates a dynamic broker configuration change against component-specific rules, such as that a thread count may at most double or
+/// halve.
 fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), String> {
     let old = &change.current.values;
     let differs = |key: &str| values.value(key) != old.value(key);

@@ -28,7 +28,7 @@ pub struct ListenerEncryption {
     pub may_change_alternative_names: bool,
 }
 
-/// `ssl.client.auth`, where it is not `none`.
+/// A listener's client certificate authentication, if `ssl.client.auth` is not `none`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientCertificates {
     /// The trust store for client certificates.
@@ -95,7 +95,8 @@ pub(super) fn read(
 ) -> Result<Encryptions, ConfigError> {
     let encrypted = listeners.bound.iter().filter(|it| it.protocol.is_encrypted());
     let encrypted = encrypted.map(|it| (it.name.as_str(), it.protocol.has_logins()));
-    // The metrics token is treated like SASL: only a listener-prefixed `ssl.client.auth` enables client certificates.
+    // Treat the metrics endpoint, which has token authentication, like a SASL listener: only a listener-prefixed `ssl.client.auth`
+    // enables client certificates.
     let has_https = values.maybe_text("headwater.metrics.security.protocol").is_some_and(|it| it == "SSL");
     let read = |(name, has_logins): (&str, bool)| {
         let prefix = format!("listener.name.{}.", name.to_lowercase());
@@ -132,8 +133,8 @@ pub(super) fn of_link(
     })
 }
 
-/// A warning for each TLS setting that has no effect because its listener is unencrypted or uses SASL. `linked` is an encrypted
-/// listener of other nodes.
+/// A warning for each TLS setting that has no effect because its listener is unencrypted or uses SASL. `linked` names a TLS listener of
+/// other nodes that this node connects to.
 pub(super) fn without_effect(
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,

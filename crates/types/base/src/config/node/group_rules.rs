@@ -56,7 +56,7 @@ fn at_most(values: &Values, key: &str, most: &str) -> Result<(), ConfigError> {
     Err(ConfigError(format!("{key} must be less than or equal to {most}")))
 }
 
-/// As in Kafka, the classic protocol cannot be disabled.
+/// Checks that `group.coordinator.rebalance.protocols` includes `classic`, which cannot be disabled in Kafka either.
 pub(super) fn check_protocols(values: &Values) -> Result<(), ConfigError> {
     if values
         .list("group.coordinator.rebalance.protocols")

@@ -28,7 +28,8 @@ pub struct NodeLinks {
     pub controllers: NodeLink,
 }
 
-/// Reads the settings of outgoing connections. A controller that knows of no other may be a single node, so it needs no credentials.
+/// Reads the TLS and SASL settings for connections to other nodes. A controller with no other controller configured may be a single node,
+/// so it needs no credentials.
 pub(super) fn read(
     values: &Values,
     texts: &BTreeMap<String, String>,

@@ -109,7 +109,7 @@ impl Listeners {
 
 type Protocols = BTreeMap<String, SecurityProtocol>;
 
-/// Reads and checks everything about listeners.
+/// Parses and validates all listener settings.
 pub(super) fn read(values: &Values, roles: Roles) -> Result<Listeners, ConfigError> {
     let controller_names: Vec<String> =
         values.list("controller.listener.names").iter().map(|name| name.to_uppercase()).collect();
@@ -165,7 +165,7 @@ fn protocols(values: &Values, controller_names: &[String]) -> Result<Protocols, 
     Ok(protocols)
 }
 
-/// The protocol of a listener, also of one that other nodes bind.
+/// The security protocol of the named listener, even if only other nodes bind it.
 pub(super) fn protocol(
     values: &Values,
     listeners: &Listeners,

@@ -20,7 +20,7 @@ pub enum SaslMechanism {
     ScramSha256,
     /// SCRAM with SHA-512.
     ScramSha512,
-    /// A token of an identity provider.
+    /// OAUTHBEARER: a bearer token, usually from an identity provider.
     OAuthBearer,
 }
 
@@ -150,7 +150,7 @@ pub(super) fn settings<'a>(
     Settings::new(mechanism, of_mechanism.clone(), move |key| {
         let own = texts.get(&format!("{of_mechanism}{key}"));
         match (own.or_else(|| texts.get(&format!("{of_listener}{key}"))), definition(key)) {
-            // `sasl.jaas.config` applies only with a mechanism prefix.
+            // Ignore `sasl.jaas.config` unless it has both the listener prefix and the SASL mechanism prefix.
             _ if key == "sasl.jaas.config" && own.is_none() => Ok(Value::Null),
             (Some(text), Some(row)) => row.parse(text),
             _ => Ok(values.value(key)),
@@ -211,7 +211,7 @@ fn of_listener(
     Ok(logins)
 }
 
-/// Adds a mechanism. The login module of PLAIN has the users; SCRAM's are in the metadata.
+/// Enables a SASL mechanism on a listener. PLAIN users come from the JAAS login module; SCRAM users are in the cluster metadata.
 fn enable(
     logins: &mut ListenerLogins,
     mechanism: SaslMechanism,

@@ -97,7 +97,8 @@ pub struct NetworkConfig {
     pub max_incremental_fetch_session_cache_slots: usize,
 }
 
-/// What `queued.max.request.bytes=-1`, Kafka's "no limit", means here. Never less than one largest request.
+/// The request memory limit for `queued.max.request.bytes=-1`, which is unlimited in Kafka. The effective limit is never below the
+/// maximum request size.
 pub const DEFAULT_QUEUED_MAX_REQUEST_BYTES: usize = 256 << 20;
 
 /// Segments, snapshots and retention of the metadata log.
@@ -109,7 +110,8 @@ pub struct MetadataLogConfig {
     pub segment_ms: i64,
     /// The size of new records that triggers a snapshot.
     pub max_record_bytes_between_snapshots: i64,
-    /// The age of changes that triggers a snapshot; 0 disables this.
+    /// A snapshot is written once metadata changes have been without one for this long (`metadata.log.max.snapshot.interval.ms`); 0
+    /// disables this.
     pub max_snapshot_interval_ms: i64,
     /// The size above which old segments and snapshots are deleted; negative keeps all.
     pub retention_bytes: i64,
@@ -195,7 +197,8 @@ impl NodeConfig {
         rules::check_early_start(&values, &known)?;
         let network = network(&values)?;
         support::check_prefixes(texts, &listeners)?;
-        // Read TLS first, because its errors name the remedy for settings of other key store types.
+        // Read the TLS settings before the generic check for unsupported settings, because the TLS errors explain how to fix settings
+        // meant for another key store type.
         let encryptions = encryption::read(&values, texts, &listeners)?;
         let authorizer = authorizer::read(&values, texts)?;
         let mut warnings = support::check(&values, texts)?;
@@ -345,13 +348,14 @@ impl NodeConfig {
         self.values.list("headwater.faults")
     }
 
-    /// Features that may be lowered to level 0 at the start.
+    /// The features that may be downgraded to level 0 at startup (`headwater.lower.features`).
     #[must_use]
     pub fn lower_features(&self) -> Vec<String> {
         self.values.list("headwater.lower.features")
     }
 
-    /// The restrictions in the cluster metadata that the node may leave unenforced and still start.
+    /// `headwater.not.enforced`: the restrictions in the cluster metadata that the operator allows this node to ignore, instead of
+    /// refusing to start.
     #[must_use]
     pub fn not_enforced(&self) -> Vec<String> {
         self.values.list("headwater.not.enforced")

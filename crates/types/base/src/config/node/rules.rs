@@ -36,7 +36,7 @@ fn require(holds: bool, text: impl Into<String>) -> Result<(), ConfigError> {
     if holds { Ok(()) } else { Err(ConfigError(text.into())) }
 }
 
-/// `node.id` and `broker.id` name the same thing; one that is not set takes the other's value.
+/// Returns the node id, and fails if `node.id` and `broker.id` differ. Each defaults to the other.
 pub(super) fn node_id(values: &Values) -> Result<NodeId, ConfigError> {
     let id = values.int("node.id");
     require(
@@ -186,13 +186,13 @@ pub(super) fn overrides(values: &Values) -> Result<Vec<(String, u32)>, ConfigErr
         let number: i32 = count.parse().map_err(|_| ConfigError(format!("For input string: \"{count}\"")))?;
         let valid = host.chars().all(|c| c.is_ascii_alphanumeric() || "-%._:".contains(c));
         require(valid, format!("{OVERRIDES} contains invalid addresses : {host}"))?;
-        // A negative limit allows no connections.
+        // Treat a negative per-IP connection limit as 0, which allows no connections.
         overrides.push((host.to_owned(), u32::try_from(number).unwrap_or(0)));
     }
     Ok(overrides)
 }
 
-/// Listeners that open early must exist.
+/// Checks that each entry of `early.start.listeners` is a configured listener.
 pub(super) fn check_early_start(values: &Values, known: &[&str]) -> Result<(), ConfigError> {
     for name in values.list("early.start.listeners") {
         let name = name.to_uppercase();

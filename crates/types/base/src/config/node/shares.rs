@@ -23,7 +23,7 @@ pub struct ShareGroupValues {
     pub max_sessions: usize,
     /// `group.share.initialize.retry.interval.ms`.
     pub initialize_retry_interval_ms: i32,
-    /// False where `persister.class.name` turns the share coordinator off, as Kafka's own tests do.
+    /// Whether share group state is persisted. False if `persister.class.name` disables the share coordinator, as in Kafka's own tests.
     pub stores_state: bool,
     /// `errors.deadletterqueue.auto.create.topics.enable`.
     pub create_dead_letter_topics: bool,

@@ -52,7 +52,7 @@ pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result
                     warnings.push(format!("{name} has no effect without {SYSTEM_ENABLE}=true"));
                 }
             }
-            // Config providers were already resolved when the file was loaded.
+            // Do not warn about `config.providers.*` settings, which were applied when the file was loaded.
             None if name.starts_with("config.providers.") => {}
             None => warnings.push(format!("{name} is not a setting of Apache Kafka or Headwater")),
         }

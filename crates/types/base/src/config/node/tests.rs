@@ -7,7 +7,8 @@ use crate::properties;
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/node_config.txt");
 
-/// The expected outcomes were recorded from Apache Kafka (`xtask`, module `config`, checks them again).
+/// Each test configuration must give the outcome that was recorded from Apache Kafka. The `config` module of `xtask` verifies the
+/// recordings.
 #[test]
 fn cases_end_as_in_the_reference() {
     let file = std::fs::read_to_string(CASES).expect("the case file is there");
@@ -86,7 +87,7 @@ fn an_unimplemented_restriction_is_an_error() {
         assert!(error.0.contains("restricts"), "{text}: {error}");
         assert!(error.0.starts_with(text.split('=').next().expect("a key")), "{error}");
     }
-    // The same settings are accepted with their default values.
+    // Unimplemented security settings are accepted without a warning if they have their default values.
     for text in [
         "authorizer.class.name=",
         "sasl.enabled.mechanisms=GSSAPI",
@@ -386,7 +387,7 @@ fn key_stores_of_java_are_read_as_the_reference_has_them() {
     let (password, key_password) = (Some(String::new()), Some("key-secret".to_owned()));
     assert_eq!(*store, Store::Java { path: "/node.jks".to_owned(), password, key_password });
     assert!(!format!("{node:?}").contains("key-secret"), "secrets are not shown");
-    // One listener gets another store while the node runs.
+    // Change one listener's key store through dynamic configuration.
     let own = texts(&[
         ("listener.name.tls.ssl.keystore.location", "/new.pem"),
         ("listener.name.tls.ssl.keystore.type", "PEM"),

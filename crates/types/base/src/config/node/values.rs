@@ -124,7 +124,7 @@ impl Values {
     }
 }
 
-/// `node.id` and `broker.id` default to each other.
+/// The name of the property that supplies setting `name`. It differs only for `node.id` and `broker.id`, which default to each other.
 fn text_of<'a>(name: &'a str, texts: &BTreeMap<String, String>) -> &'a str {
     match name {
         "node.id" if !texts.contains_key(name) => "broker.id",

@@ -9,12 +9,12 @@ use crate::config::value::ConfigError;
 /// The default connect and read timeout. Kafka has none.
 const TIMEOUT_MS: u64 = 10_000;
 
-/// The target of an endpoint URL.
+/// The target of an OAuth endpoint URL: a local file or an identity provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Endpoint {
     /// A file, by its path.
     File(String),
-    /// An identity provider.
+    /// The HTTP endpoint of an identity provider.
     Http(Box<HttpEndpoint>),
 }
 
@@ -41,7 +41,7 @@ impl fmt::Display for Endpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::File(path) => f.write_str(path),
-            // The query string may contain a secret.
+            // Omit the URL's query string, which may contain a secret.
             Self::Http(http) => f.write_str(http.url.split('?').next().unwrap_or_default()),
         }
     }

@@ -75,7 +75,7 @@ pub enum Grant {
     },
     /// `client_credentials` with an assertion (RFC 7523, section 2.2).
     ClientAssertion {
-        /// The client's id, where the provider wants it.
+        /// The OAuth client id, if the identity provider requires one.
         id: Option<String>,
         /// The file with the assertion.
         path: String,
@@ -133,7 +133,7 @@ fn retrieved(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
         Endpoint::File(path) => return Ok(TokenSource::File(path)),
         endpoint @ Endpoint::Http(_) => endpoint,
     };
-    // Before Kafka 4.1, the client id, secret and scope could only be set as JAAS options.
+    // Fall back to the JAAS options for the client id, secret and scope, which was the only way to set them before Kafka 4.1.
     let either = |key, option| settings.text(key).map(|text| text.or_else(|| settings.option(option)));
     let required = |key, option| either(key, option)?.map_or_else(|| settings.required(key), Ok);
     let grant = match settings.text(ASSERTION)? {

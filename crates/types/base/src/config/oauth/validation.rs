@@ -41,7 +41,8 @@ pub struct SignedClaims {
 }
 
 impl SignedClaims {
-    /// The only entry of `audiences` if `sasl.oauthbearer.allow.unverified.audience` applies. No entry of a comma-separated list equals it.
+    /// The sentinel in `audiences` that accepts any audience, if `sasl.oauthbearer.allow.unverified.audience` applies. It is a comma, so
+    /// no entry of a comma-separated list can equal it.
     pub const ANY_AUDIENCE: &str = ",";
 }
 
@@ -52,15 +53,15 @@ pub struct UnsecuredClaims {
     pub subject_claim: String,
     /// The claim with the scope.
     pub scope_claim: String,
-    /// `unsecuredValidatorAllowableClockSkewMs`.
+    /// The clock skew allowed for an unsigned token's times (JAAS option `unsecuredValidatorAllowableClockSkewMs`).
     pub clock_skew_ms: i64,
-    /// `unsecuredValidatorRequiredScope`.
+    /// The scopes that an unsigned token must have (JAAS option `unsecuredValidatorRequiredScope`).
     pub required_scope: Vec<String>,
 }
 
 impl Validation {
     pub(in crate::config) fn read(settings: &Settings<'_>) -> Result<Self, ConfigError> {
-        // Validate the client-side classes even if this node never authenticates to another.
+        // Validate the OAuth login handler and token retriever classes too, even if this node never authenticates to another node.
         settings.class(LOGIN_HANDLER, HANDLERS)?;
         settings.class(RETRIEVER, RETRIEVERS)?;
         settings

@@ -1,4 +1,4 @@
-//! Metrics and plug-ins.
+//! Definitions of the node settings for metrics and plug-ins.
 
 use crate::config::definition::{Definition, int, is, list, long, text};
 

@@ -37,7 +37,7 @@ pub(super) fn translate(variables: &mut Texts, file: &Texts) -> Result<(), Failu
         }
     }
     for (name, value) in own {
-        // These two listener names keep their underscore.
+        // Double the underscore in `SASL_SSL` and `SASL_PLAINTEXT`, so that it does not become a dot in the setting name.
         let name = name[PREFIX.len()..]
             .replace("SASL_SSL", "SASL__SSL")
             .replace("SASL_PLAINTEXT", "SASL__PLAINTEXT");

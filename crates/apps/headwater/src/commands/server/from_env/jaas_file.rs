@@ -23,7 +23,7 @@ pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure
     let listeners = sasl_listeners(texts);
     let named =
         java_options.split_whitespace().filter_map(|option| option.strip_prefix(PROPERTY)).next_back();
-    // A second `=` makes Java ignore all other JAAS files.
+    // Accept the form `java.security.auth.login.config==FILE`, with which Java ignores all other JAAS files.
     let Some(path) = named.map(|path| path.trim_start_matches('=')).filter(|_| !listeners.is_empty()) else {
         return Ok(());
     };

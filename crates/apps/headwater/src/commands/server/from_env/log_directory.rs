@@ -1,4 +1,5 @@
-//! The default of `log.dirs`. Confluent's image stores data in its volume, so Compose files mount that and set nothing.
+//! Chooses the default `log.dirs` in a container. Compose files written for Confluent's image mount its data volume without setting
+//! `log.dirs`, so that volume must be detected.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -6,7 +7,8 @@ use std::path::Path;
 use super::Texts;
 
 const VOLUME: &str = "var/lib/kafka/data";
-/// Bitnami's image also accepts variables without `CFG_`, so its Compose files may be recognizable only by their volume.
+/// The data directory of Bitnami's image. That image also accepts variables without `CFG_`, so its Compose files may be recognizable only
+/// by this volume.
 const BITNAMI_DATA: &str = "bitnami/kafka/data";
 
 /// Sets `log.dirs` if the user has not. `root` is the root of the file system.
@@ -14,7 +16,7 @@ pub(super) fn choose(texts: &mut Texts, has_roles: bool, root: &Path) {
     if texts.contains_key("log.dirs") || (has_roles && texts.contains_key("log.dir")) {
         return;
     }
-    // The default of apache/kafka and of release 0.1.
+    // The default log directory of the `apache/kafka` image and of Headwater 0.1.
     let temporary = root.join(if has_roles { "tmp/kafka-logs" } else { "tmp/kraft-combined-logs" });
     let volume = root.join(VOLUME);
     let bitnami = root.join(BITNAMI_DATA);
@@ -36,7 +38,8 @@ pub(super) fn choose(texts: &mut Texts, has_roles: bool, root: &Path) {
     texts.insert("log.dirs".to_owned(), directory.display().to_string());
 }
 
-/// A directory that cannot be read may have data. Choosing it makes the start fail instead of creating an empty node.
+/// Whether a directory is non-empty. An unreadable directory counts as non-empty, so that startup fails instead of creating an empty node
+/// elsewhere.
 fn has_data(directory: &Path) -> bool {
     directory.read_dir().map_or_else(|_| directory.exists(), |mut entries| entries.next().is_some())
 }
@@ -82,7 +85,7 @@ mod tests {
             root.join(&texts["log.dirs"])
         };
         std::fs::create_dir_all(root.join(VOLUME)).expect("created");
-        // The link's target is a mount point, and nothing is written there.
+        // Simulate a mounted volume with a symlink to `/dev`, which is a mount point. The test writes nothing there.
         std::os::unix::fs::symlink("/dev", root.join("bitnami")).expect("linked");
         assert_eq!(chosen(), root.join(BITNAMI_DATA));
         std::fs::remove_file(root.join("bitnami")).expect("removed");

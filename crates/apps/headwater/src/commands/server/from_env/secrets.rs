@@ -7,7 +7,8 @@ use crate::failure::Failure;
 
 pub(super) const DIRECTORY: &str = "/etc/kafka/secrets";
 
-/// The pseudo-setting that names a file, and the setting that gets the file's path or, for a password, its content.
+/// Pairs of a Docker image setting that names a secret file, and the Kafka setting that receives the file's path or, for a password, its
+/// content.
 const FILES: [(&str, &str); 5] = [
     ("ssl.keystore.filename", "ssl.keystore.location"),
     ("ssl.keystore.credentials", "ssl.keystore.password"),
@@ -18,8 +19,9 @@ const FILES: [(&str, &str); 5] = [
 
 /// Replaces the pseudo-settings that name files in `directory` with the corresponding Kafka settings.
 ///
-/// The image does so only if an advertised listener's name ends in `SSL`, and for the trust store only with `ssl.client.auth`. Here
-/// every file that exists counts, and one that is missing is an error where the image needs it and the setting has no other value.
+/// The `apache/kafka` image resolves the secret files only if an advertised listener's name ends in `SSL`, and the trust store only with
+/// `ssl.client.auth`. Headwater uses every file that exists. A missing file is an error if the image would need it and the setting has no
+/// other value.
 pub(super) fn resolve(texts: &mut Texts, directory: &Path) -> Result<(), Failure> {
     let has_tls = texts.get("advertised.listeners").is_some_and(|listeners| listeners.contains("SSL://"));
     let asks_clients = texts.get("ssl.client.auth").is_some_and(|auth| auth.contains("requ"));

@@ -24,7 +24,7 @@ pub struct Groups {
     /// Groups of any type that are not stable.
     pub rebalancing: u64,
     pub offsets: u64,
-    /// Members that were removed since the start.
+    /// The number of group members that the node has evicted since it started.
     pub evictions: u64,
     /// The group with the largest lag.
     pub lag: Option<Lag>,

@@ -1,4 +1,5 @@
-//! Damaged ranges, truncated committed records, and directories without space. They appear only as findings.
+//! The `headwater status` checks for corrupt log ranges, truncated committed records and full log directories. They have no status line
+//! of their own, and appear only as problems or warnings.
 //!
 //! Damage in the node's own metrics has the severity `Problem`. Damage that another replica reports is a warning, unless no in-sync
 //! replica has the records. With `--allow-damage`, all damage is a warning.
@@ -22,7 +23,7 @@ pub struct Integrity {
     truncated: Vec<Truncated>,
     /// Paths of the log directories that refuse records.
     pub full: Vec<String>,
-    /// The reports of all brokers.
+    /// The log integrity reports of all brokers in the cluster.
     pub of_cluster: IntegrityReport,
     pub allows_damage: bool,
 }

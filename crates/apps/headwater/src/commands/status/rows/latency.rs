@@ -1,4 +1,4 @@
-//! `latency`: of the requests that clients wait for, and of syncs.
+//! The `latency` row of `headwater status`: percentiles of client request times and disk sync times.
 
 use super::{Row, line, no_findings};
 use crate::commands::status::health::Health;

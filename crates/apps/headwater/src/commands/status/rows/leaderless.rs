@@ -23,7 +23,7 @@ pub struct Leaderless {
     pub not_fenced: Vec<i32>,
 }
 
-/// The names of the partitions by cause, the worst first.
+/// Groups the names of leaderless partitions by cause, the most severe cause first.
 fn by_cause(health: &Health) -> BTreeMap<(Cause, Vec<i32>), Vec<String>> {
     let mut groups: BTreeMap<_, Vec<String>> = BTreeMap::new();
     for (topic, partition) in &health.leaderless.partitions {

@@ -21,11 +21,12 @@ use super::metrics::Metrics;
 use super::paint::{Paint, Style};
 use headwater_health::words::things;
 
-/// The functions that read, render and check one row.
+/// One section of the `headwater status` output: the functions that read its metrics, render it as text and JSON, and report its
+/// problems.
 pub struct Row {
-    /// Takes the row's numbers out of the node's metrics.
+    /// Reads the values for this row of `headwater status` from the node's metrics.
     pub read: fn(&mut Health, &Metrics<'_>),
-    /// The lines on the screen.
+    /// Renders this row of `headwater status` as terminal lines.
     pub lines: fn(&Health, Paint) -> Vec<String>,
     /// The fields of the JSON object.
     pub fields: fn(&Health, &mut Object),

@@ -9,7 +9,7 @@ use crate::commands::status::json::{Object, list, object, optional, quoted};
 use crate::commands::status::paint::{Paint, Style};
 use headwater_health::words::{listed, things};
 
-/// This row reads no metrics, because they do not cover the other nodes.
+/// The section of `headwater status` about the cluster's nodes. It reads no metrics, because one node's metrics do not cover the others.
 pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
 
 #[derive(Debug, Default)]
@@ -29,7 +29,7 @@ struct NodeLoad {
     out_of_sync: u64,
     /// Partitions that would have no leader without this node.
     only_copies: u64,
-    /// Other partitions that would have too few in-sync replicas for `acks=all`.
+    /// The number of partitions that would stay online without this node, but have too few in-sync replicas for `acks=all`.
     needed_for_writes: u64,
     needed_for_quorum: bool,
 }
@@ -70,7 +70,7 @@ impl Nodes {
     fn is_growth_unfinished(&self) -> bool {
         let view = &self.view;
         let can_grow = view.leader.is_some() && !view.has_static_voters() && view.brokers().len() >= VOTERS;
-        // The nodes' own settings may have raised `min.insync.replicas`.
+        // Check the topics' effective `min.insync.replicas` too, because the nodes' own settings may have raised it.
         let is_in_effect = self.min_in_sync.is_empty() || self.min_in_sync.values().any(|it| *it == 1);
         can_grow && self.default_min_in_sync == Some(1) && is_in_effect
     }
@@ -156,7 +156,7 @@ fn fields(health: &Health, out: &mut Object) {
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {
     let view = &health.nodes.view;
-    // Skip brokers while the quorum has a leader, because a broker that is down is then reported as fenced.
+    // Report the nodes that are down. Omit brokers while the quorum has a leader, because they are then already reported as fenced.
     let down = view.those(|it| !it.is_up && (it.broker.is_none() || view.leader.is_none()));
     let mut found: Vec<_> = down.iter().map(|id| (Severity::Problem, format!("node {id} is down"))).collect();
     if health.nodes.is_growth_unfinished() {

@@ -8,13 +8,13 @@ use crate::commands::status::health::{Health, Severity};
 use crate::commands::status::json::{Object, null, object, optional, quoted};
 use crate::commands::status::paint::Paint;
 
-/// The run file and the services have this row's facts; the node's metrics do not.
+/// The `services` section of the status output. Its data comes from the node's run file and the services' reports, not from metrics.
 pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
 
 #[derive(Debug)]
 pub struct Services {
     pub url: String,
-    /// `None` while the process is started or restarted.
+    /// The id of the services' process; `None` while it is starting or restarting.
     pub pid: Option<u32>,
 }
 
@@ -29,7 +29,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         .collect()
 }
 
-/// `None` while there is no connector or query.
+/// A line with the numbers of service instances, connectors and queries; `None` if there is no connector or query.
 fn summary(report: &Report) -> Option<String> {
     report.jobs().next()?;
     let instances = report.services.iter().map(|service| service.instances.len()).max()?;

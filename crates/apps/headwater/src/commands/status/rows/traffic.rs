@@ -24,7 +24,7 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
         let name = format!("kafka_server_brokertopicmetrics_{name}_total");
         metrics.rate(&name, |label| label("topic").is_none())
     };
-    // Consumer fetches are counted under both `Fetch` and `FetchConsumer`.
+    // Exclude `FetchConsumer` samples, because consumer fetches are also counted under `Fetch`.
     let once =
         |label: &dyn Fn(&str) -> Option<String>| label("request").is_none_or(|it| it != "FetchConsumer");
     let error = |label: &dyn Fn(&str) -> Option<String>| {

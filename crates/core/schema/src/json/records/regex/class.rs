@@ -15,7 +15,7 @@ impl Class {
         Self::of([('\n', '\n'), ('\r', '\r'), ('\u{2028}', '\u{2029}')]).negated_if(true)
     }
 
-    /// `\d`, `\w`, `\s` and their negations.
+    /// The character class of the escape `\d`, `\w` or `\s`, or of its negation.
     pub fn of_escape(letter: char) -> Option<Self> {
         let class = match letter.to_ascii_lowercase() {
             'd' => Self::of([('0', '9')]),
@@ -30,7 +30,8 @@ impl Class {
         Some(class.negated_if(letter.is_ascii_uppercase()))
     }
 
-    /// A general category, a script, or one of Java's POSIX classes whose name ECMA-262 does not use.
+    /// The character class of a `\p{…}` name: a Unicode general category, a script, or one of Java's POSIX classes whose name ECMA-262
+    /// does not use.
     pub fn of_property(name: &str) -> Option<Self> {
         let pattern = match name {
             "Alnum" | "Blank" | "Graph" | "Print" | "Punct" | "XDigit" => {
@@ -54,7 +55,7 @@ impl Class {
         self
     }
 
-    /// Adds the other case of its ASCII letters, as Java does for `(?i)`.
+    /// Adds the other case of each ASCII letter to the character class, as Java does for `(?i)`.
     pub fn with_both_cases(mut self) -> Self {
         let letters = ('a'..='z').flat_map(|c| [c, c.to_ascii_uppercase()]);
         let added = letters

@@ -1,6 +1,6 @@
-//! Matches by following all paths of a program at once, so that each instruction runs at most once for each character.
+//! A linear-time regex matcher (NFA simulation): it follows all paths at once, so each instruction runs at most once per character.
 //!
-//! Paths differ only in their instruction, which rules out backreferences. A lookaround is left to the backtracking matcher.
+//! The linear-time matcher tracks no captures, so it cannot match backreferences. It delegates lookaround to the backtracking matcher.
 
 use std::collections::VecDeque;
 

@@ -13,7 +13,7 @@ use class::Class;
 
 /// The most alternatives and saved positions that a match may have pending.
 const MAX_PENDING: usize = 1 << 20;
-/// The steps for each byte and instruction after which backtracking gives way to the linear matcher.
+/// The number of backtracking steps, per input byte and regex instruction, after which matching switches to the linear-time matcher.
 const BACKTRACKING_STEPS: usize = 4;
 
 #[derive(Debug)]
@@ -28,7 +28,7 @@ pub struct Regex {
 /// An instruction of a compiled regex. Jumps are relative, so that part of a program can be copied.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Instruction {
-    /// From `min` to `max` characters of a class, as many as possible.
+    /// Greedily matches `min` to `max` characters of a character class.
     Run {
         class: usize,
         min: usize,
@@ -39,7 +39,7 @@ enum Instruction {
     Jump(isize),
     /// Saves the current text position in a slot.
     Save(usize),
-    /// Fails if the position is the one in a slot, which ends a loop over an empty match.
+    /// Fails if the text position still equals the one saved in this slot, which stops a repetition from looping on an empty match.
     Progress(usize),
     /// Matches a captured group again: the text between the positions in this slot and the next.
     Backreference(usize),

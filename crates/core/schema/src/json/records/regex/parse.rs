@@ -1,5 +1,5 @@
-//! From a pattern to a program. As in browsers, a `{` or `]` that starts nothing is a literal. Java's `(?i)` is
-//! accepted at the start, and so are its `\A`, `\z`, `\Z` and POSIX classes anywhere.
+//! Compiles a regex pattern to matcher instructions. As in browsers, a `{` or `]` that starts no construct is a literal. Java's `(?i)` is
+//! accepted at the start, and its `\A`, `\z`, `\Z` and POSIX classes anywhere.
 
 use std::collections::BTreeMap;
 
@@ -61,7 +61,7 @@ pub fn parse(pattern: &str, budget: &mut Budget) -> Result<Result<Regex, &'stati
 struct Parser<'a> {
     rest: &'a str,
     classes: Vec<Class>,
-    /// The first slot of each capturing group, in order and by name.
+    /// For each capturing group in order, the index of the slot that stores where its match starts.
     groups: Vec<usize>,
     names: BTreeMap<&'a str, usize>,
     slots: usize,
@@ -98,7 +98,7 @@ impl<'a> Parser<'a> {
         self.slots - count
     }
 
-    /// A lookbehind is matched from right to left, so its sequences are reversed.
+    /// Compiles alternatives separated by `|`. In a lookbehind, which is matched from right to left, each sequence is reversed.
     fn alternatives(&mut self, depth: usize, is_backward: bool) -> Result<Program, Refusal> {
         let (mut program, mut jumps) = (Program::new(), Vec::new());
         loop {
@@ -206,7 +206,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Writes the atom `min` times, then a loop or the optional copies.
+    /// Compiles a repetition: `min` copies of the repeated atom, followed by a loop or by the optional copies.
     fn repeat(
         &mut self,
         atom: &[Instruction],
@@ -239,7 +239,7 @@ impl<'a> Parser<'a> {
         Ok(program)
     }
 
-    /// After a backslash: a boundary or a backreference.
+    /// Parses a boundary assertion such as `\b`, or a backreference, after its backslash.
     fn escaped_instruction(&mut self) -> Result<Option<Instruction>, Refusal> {
         let boundaries = [
             ("b", Instruction::WordBoundary(true)),
@@ -262,7 +262,7 @@ impl<'a> Parser<'a> {
         Ok(Some(Instruction::Backreference(*slot.ok_or("a backreference names no group before it")?)))
     }
 
-    /// After a backslash: a class or a single character.
+    /// Parses an escaped character class or single character after its backslash.
     fn escaped_class(&mut self) -> Result<Class, Refusal> {
         let letter = self.next("it ends with a backslash")?;
         let c = match letter {

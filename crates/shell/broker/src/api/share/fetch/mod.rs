@@ -1,6 +1,6 @@
 //! ShareFetch (key 78), versions 1–2: acknowledges records, and acquires new ones from the partitions of a share session.
 //!
-//! v2 the acquire mode `record_limit` (KIP-1206); renewals, which fetch nothing (KIP-1222).
+//! Version 2 adds the acquire mode `record_limit` (KIP-1206), and requests that renew acquisition locks without fetching (KIP-1222).
 //!
 //! Acknowledging and fetching run concurrently, and each partition has an error code for each. The response waits for both. A fetch
 //! that finds no records is woken by an append, by an expired lock or back-off, and, unlike in Kafka, by a release.
@@ -27,7 +27,7 @@ use crate::share::{Delivery, Demand, LeaderSharePartition};
 
 pub const ROW: Row = Row { key: ApiKey::ShareFetch, decides: ApiHandler::Broker(handle) };
 
-/// One partition of the session.
+/// One share partition that a ShareFetch reads, with the records delivered from it or its error.
 struct Source {
     id: TopicIdPartition,
     /// The share partition; `None` if the request failed for this partition before any read.
@@ -57,7 +57,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             fetch.respond(acknowledged.outcomes().await).await
         }))),
         Err((error, error_message)) => {
-            // A client that retries at once would keep the broker busy until a session is free.
+            // Delay SHARE_SESSION_LIMIT_REACHED by `max_wait`; a client that retries at once would keep the broker busy until a session
+            // is free.
             let pause = (error == ErrorCode::ShareSessionLimitReached)
                 .then(|| request.broker.runtime.sleep(max_wait));
             Ok(request.answerer.later(async move {
@@ -74,7 +75,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
 }
 
-/// Advances the session and applies the acknowledgements.
+/// Validates a ShareFetch request, advances its share session's epoch, and applies the acknowledgements that it carries.
 fn begin(
     request: &Request<'_>,
     message: &ShareFetchRequest,
@@ -176,11 +177,11 @@ impl ShareFetch {
                 self.unpark();
                 return self;
             }
-            // The next iteration handles both a wake-up and a timeout.
+            // Ignore whether the wait ended by a wake-up or a timeout; the next iteration handles both.
             let _ = runtime.timeout_at(deadline, self.parked.progress.notified()).await;
             yield_now().await;
             if !self.broker.shares.sessions().contains(&self.session) {
-                // The session has closed, so records acquired now would not be released.
+                // Stop fetching if the share session has closed, because records acquired now would not be released.
                 self.unpark();
                 return self;
             }
@@ -206,8 +207,8 @@ impl ShareFetch {
             let Some(partition) = &source.partition else { continue };
             source.outcome = match partition.acquire(&demand) {
                 Ok(outcome) => outcome,
-                // Skip the uncached partition, because the response already has records. The session rotates its partitions, so a later
-                // fetch reads this one first.
+                // Skip a partition whose data is not in the page cache if the response already has records. The share session rotates its
+                // partitions, so a later fetch reads this one first.
                 Err(NotCached) if !demand.min_one_batch => continue,
                 Err(NotCached) => return Err(NotCached),
             };
@@ -231,7 +232,7 @@ impl ShareFetch {
     }
 }
 
-/// A closing connection drops its waiting fetch, which must pass any wake-up on to the next waiting fetch.
+/// Unregisters a waiting share fetch when its connection closes, and passes any wake-up that it received on to the next waiting fetch.
 impl Drop for ShareFetch {
     fn drop(&mut self) {
         self.unpark();

@@ -33,8 +33,8 @@ impl ShareFetch {
         cold_reads.run(respond).await
     }
 
-    /// Decides for each partition whether to copy its records. With `cached`, returns `None` if any would need a disk read. Unreadable
-    /// records stay acquired until their locks expire.
+    /// Decides for each partition whether its records are copied into the response or sent from the log file. With `cached`, returns
+    /// `None` if any are not in the page cache. Unreadable records stay acquired until their locks expire.
     fn carry(&mut self, cached: Option<&Runtime>) -> Option<Vec<RecordPayload>> {
         let (mut all, mut left) = (Vec::with_capacity(self.sources.len()), COPY_ALL_BYTES);
         for Source { partition, outcome, .. } in &mut self.sources {

@@ -1,4 +1,4 @@
-//! Share partitions on a whole node: what wakes a fetch, sessions and connections, and the extensions.
+//! Tests of share partitions on a complete node: fetch wake-ups, share sessions, connections, and Headwater's extensions.
 
 mod positions;
 mod queue;
@@ -181,7 +181,7 @@ fn with_order_by_key_each_record_of_a_large_batch_is_delivered_unchanged() {
             let Records::Bytes(bytes) = consumer.fetch_data(1_000).await.records else {
                 panic!("no records")
             };
-            // A read that misses the page cache sends the whole batch.
+            // Accept one record or all 40, because a share fetch that misses the page cache sends the whole batch.
             let sent = records(&bytes, shown);
             assert!(sent.contains(&written) && (sent.len() == 1 || sent.len() == 40), "{sent:?}");
             sent_alone += usize::from(sent.len() == 1);
@@ -233,7 +233,7 @@ fn a_backoff_ends_on_time_although_every_session_is_shorter() {
 
 #[test]
 fn the_error_explains_how_to_enable_share_groups() {
-    /// The upgrade type that lowers a level.
+    /// The UpdateFeatures upgrade type for a safe downgrade of a feature level.
     const SAFE_DOWNGRADE: i8 = 2;
     with_node(|broker| async move {
         let admin = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
@@ -255,7 +255,7 @@ fn the_error_explains_how_to_enable_share_groups() {
 
 fn letter(record: Record<'_>) -> String {
     let text = |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or(b"null")).into_owned();
-    // The topic id and the leader epoch follow the six headers of KIP-1191.
+    // Show only the six dead letter headers of KIP-1191, not the topic id and leader epoch headers after them.
     let headers: Vec<String> = record.headers().take(6).map(|header| text(header.value)).collect();
     format!("{} {} {}", text(record.key), record.value.map_or(0, <[u8]>::len), headers.join("|"))
 }
@@ -289,7 +289,7 @@ fn a_group_cannot_be_given_an_existing_topic_that_does_not_allow_letters() {
         );
         queue.configure(ResourceType::TOPIC, LETTERS, &[CONSENT]).await;
         queue.configure(ResourceType::GROUP, GROUP, &DEAD_LETTERS).await;
-        // Other settings of a group that already has the topic can still be changed.
+        // After the dead letter topic stops accepting dead letters, a group that already uses it can still change its other settings.
         queue.configure(ResourceType::TOPIC, LETTERS, &[(CONSENT.0, "false")]).await;
         queue.configure(ResourceType::GROUP, GROUP, &[("share.delivery.count.limit", "3")]).await;
     });

@@ -73,7 +73,7 @@ async fn evicted_consumer(queue: &Queue) -> Consumer {
     consumer
 }
 
-/// The first fetch fails with a retriable error, and the second loads the new state.
+/// Fetches twice after an offset reset: the first fetch must fail with a retriable error, and the second loads the new share state.
 async fn fetch_after_reset(consumer: &mut Consumer) -> Vec<(i64, i16)> {
     assert_eq!(consumer.fetch_data(1_000).await.error_code, ErrorCode::NotLeaderOrFollower.code());
     consumer.fetch(1_000).await

@@ -136,7 +136,7 @@ impl Producer {
             let topic = answer.responses.first();
             let code = topic.and_then(|topic| topic.partition_responses.first()).map(|part| part.error_code);
             let code = code.unwrap_or(ErrorCode::UnknownServerError.code());
-            // An earlier batch for the partition failed.
+            // Resend a batch whose sequence number is out of order only because an earlier batch for the partition failed.
             let is_behind =
                 code == ErrorCode::OutOfOrderSequenceNumber.code() && waits.contains(&batch.partition);
             let verdict = if is_behind { Verdict::Again } else { self.verdict("Produce", code) };
@@ -180,7 +180,8 @@ impl Producer {
         }
     }
 
-    /// Commits the number of the transaction as the offset of its id's group.
+    /// Commits `number`, which identifies the transaction, as a transactional offset of the consumer group that belongs to this
+    /// transactional id.
     pub(super) async fn commit_offsets(&mut self, number: u32) -> Result<(), Ended> {
         if let Some(it) = self.client.history.borrow_mut().transactions.transactions.get_mut(&number) {
             it.has_offsets = true;
