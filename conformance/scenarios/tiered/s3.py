@@ -9,7 +9,7 @@ from harness.cluster import BOTH, Cluster
 from harness.minio import KEY_ID, REGION, SECRET, MinIO
 from harness.paths import HEADWATER
 from harness.results import Checks, eventually, must
-from harness.tiered import EARLIEST, EARLIEST_LOCAL, LATEST, s3_store
+from harness.tiered import EARLIEST, EARLIEST_LOCAL, LAST_TIERED, LATEST, s3_store
 
 BUCKET, FOREIGN_KEY = "records", "tier/notes.txt"
 COPY_QUOTA = "remote.log.manager.copy.max.bytes.per.second"
@@ -39,6 +39,9 @@ class Scenario:
         alter = ("kafka-configs", "--alter", "--entity-type", "brokers", "--entity-default")
         # The quota keeps the upload open.
         self.large.tool(*alter, "--add-config", f"{COPY_QUOTA}=1000")
+        for node in self.cluster.brokers:
+            describe = ("kafka-configs", "--describe", "--all", "--broker", str(node))
+            eventually(lambda: must(f"{COPY_QUOTA}=1000" in self.cluster.ours(*describe), f"broker {node} lacks the quota"), TIMEOUT_S)
         self.large.write(1)
         eventually(lambda: must(self.store.open_uploads(), "no upload has started"), TIMEOUT_S)
         self.cluster.in_sync(TIMEOUT_S)
@@ -55,14 +58,14 @@ class Scenario:
 
     def kill_store(self) -> None:
         self.small.wait_until_tiered()
-        local_start = self.small.offset(EARLIEST_LOCAL)
+        tiered_end = self.small.offset(LAST_TIERED) + 1
         self.store.kill()
         with ThreadPoolExecutor() as pool:
             remote_read = pool.submit(self.large.read, 0)
             try:
                 self.small.write(3)
-                self.small.read(local_start)
-                must(self.small.offset(EARLIEST_LOCAL) <= local_start, "a segment was deleted without a copy")
+                self.small.read(tiered_end)
+                must(self.small.offset(EARLIEST_LOCAL) <= tiered_end, "a segment was deleted without a copy")
                 if remote_read.done():
                     raise AssertionError(f"the remote read has ended without the store: {remote_read.exception()}")
             finally:
@@ -95,6 +98,7 @@ class Scenario:
         return done.stdout
 
     def lose_object(self) -> None:
+        self.cluster.in_sync(TIMEOUT_S)
         self.verify(0, "--deep")
         keys = [key for key in self.objects() if self.small.remote_starts([key]) == [0] and key.endswith(".log")]
         for key in keys:

@@ -17,7 +17,8 @@ from harness.results import eventually, must
 from harness.tiered import EARLIEST, EARLIEST_LOCAL, LAST_TIERED, LATEST, PLUGIN_JARS, Listed, list_offset, tier_settings
 
 TIMEOUT_S = 180
-RECORDS_PER_SEGMENT = 64
+# This many records slightly exceed `segment.bytes`, so a full segment holds one batch of four fewer.
+RECORDS_PER_SEGMENT, FULL_SEGMENT = 64, 60
 
 
 def broker_settings(replicas: int) -> list[str]:
@@ -98,7 +99,7 @@ class Topic:
         if name not in self.producers:
             # With several requests in flight, librdkafka may report a retried batch without its offset.
             self.producers[name] = Producer({**self.client(), "transactional.id": f"{self.name}-{name}", "transaction.timeout.ms": 900_000, "max.in.flight": 1,
-                                             "batch.num.messages": 4, "linger.ms": 1000})
+                                             "batch.num.messages": 4, "linger.ms": 60_000})
             retry(self.producers[name].init_transactions)
             self.producers[name].list_topics(self.name, TIMEOUT_S)
         producer = self.producers[name]
@@ -182,10 +183,10 @@ class Topic:
         """Sets `retention.bytes` to about this many segments, and waits until the older objects are deleted."""
         def check() -> None:
             self.start = self.listed(EARLIEST).offset
+            must(retained(self.start) < segments * RECORDS_PER_SEGMENT + FULL_SEGMENT, f"{self.name} still starts at {self.start}")
+            # Segments of different leaders may overlap, so the first one may begin before the log start offset.
             starts = self.remote_starts(keys())
-            must(starts and starts[0] <= self.start < starts[1], f"{self.name} starts at {self.start}, and its remote segments at {starts}")
-            # Retention is complete once the log without its first segment is below the limit.
-            must(retained(starts[1]) < segments * RECORDS_PER_SEGMENT, f"{self.name} still has remote segments at {starts}")
+            must(starts and retained(starts[0]) - retained(self.start) < FULL_SEGMENT, f"{self.name} starts at {self.start}, and has objects at {starts}")
 
         def retained(start: int) -> int:
             return sum(it.offset >= start for it in self.records)
