@@ -50,6 +50,7 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
         runtime.spawn_local("placements", report_placements(shared())),
         runtime.spawn_local("assignments of moves", assign_moved(shared())),
         runtime.spawn_local("replication", replicate(shared())),
+        runtime.spawn_local("impaired replicas", replication::handover::run(shared())),
     ]);
     if let Some(remote) = &broker.remote {
         tasks.push(runtime.spawn_local("tiered storage", Arc::clone(remote).run(broker.quorum.images())));
@@ -64,9 +65,8 @@ async fn replicate(broker: Arc<Broker>) {
     // Wait for a second broker to register. The wait fails only when the node is stopping.
     if images.wait_for(|image| image.cluster.brokers().nth(1).is_some()).await.is_ok() {
         let checkpoints = housekeeping::checkpoint_high_watermarks(Arc::clone(&broker.storage));
-        let handovers = replication::handover::run(Arc::clone(&broker));
         let replicas = select2(replication::run(Arc::clone(&broker)), replication::isr::run(broker));
-        select2(replicas, select2(checkpoints, handovers)).await;
+        select2(replicas, checkpoints).await;
     }
 }
 
