@@ -85,6 +85,15 @@ impl WindowIndex {
         self.boundaries[window].position..self.boundaries[window + 1].position
     }
 
+    /// The run of a window: all windows that start in the same aligned block of `run_bytes`. A sequential reader downloads them together.
+    #[must_use]
+    pub fn run_of(&self, window: usize, run_bytes: u64) -> Range<usize> {
+        let (starts, block) =
+            (&self.boundaries[..self.window_count()], self.boundaries[window].position / run_bytes);
+        starts.partition_point(|it| it.position / run_bytes < block)
+            ..starts.partition_point(|it| it.position / run_bytes <= block)
+    }
+
     /// The first window that may have `offset`. It may instead be in the first batch of the next one.
     #[must_use]
     pub fn window_for(&self, offset: Offset) -> usize {
@@ -123,9 +132,17 @@ impl WindowIndex {
     /// # Errors
     /// A batch is damaged.
     pub fn verify(&self, window: usize, bytes: Vec<u8>) -> Result<Window, Corruption> {
-        let (indexed, end) = (self.boundaries[window].offset, self.boundaries[window + 1].offset);
+        self.verify_run(window..window + 1, bytes)
+    }
+
+    /// Checks the downloaded bytes of consecutive windows, and joins them into one.
+    ///
+    /// # Errors
+    /// A batch is damaged.
+    pub fn verify_run(&self, windows: Range<usize>, bytes: Vec<u8>) -> Result<Window, Corruption> {
+        let (indexed, end) = (self.boundaries[windows.start].offset, self.boundaries[windows.end].offset);
         let (mut next, mut position, mut places) = (self.boundaries[0].offset, 0, Vec::new());
-        let (mut is_transactional, mut matches_index) = (false, window == 0);
+        let (mut is_transactional, mut matches_index) = (false, windows.start == 0);
         for batch in batches(&bytes) {
             let header = batch.ok().filter(|it| it.verify_crc().is_ok()).map(|it| *it.header());
             let header = header.filter(|it| (next..end).contains(&it.base_offset) && it.last_offset() < end);

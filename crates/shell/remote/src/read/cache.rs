@@ -3,6 +3,7 @@
 //! A download reserves its memory before it starts, and its result is protected from eviction for a short time. If more partitions
 //! are read than fit, they therefore take turns, instead of evicting each other's unread downloads.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use crate::replica::Waiters;
 
 /// How long an entry is protected from eviction after its download, until its first read.
 const UNREAD_PROTECTION: Duration = Duration::from_secs(5);
-/// How long a partly read entry is protected after each read.
+/// How long a partly read entry is protected after each read, by default.
 const READ_PROTECTION: Duration = Duration::from_millis(400);
 /// How long after its protection a partly read entry yields to a read-ahead.
 const STALE_AFTER: Duration = Duration::from_secs(5);
@@ -70,13 +71,39 @@ pub(super) enum Lookup<T> {
 
 pub(super) struct Cache<T> {
     capacity: u64,
+    read_protection: Duration,
     entries: Vec<Entry<T>>,
     waiting_for_space: Waiters,
 }
 
 impl<T> Cache<T> {
     pub(super) fn new(capacity: u64) -> Self {
-        Self { capacity, entries: Vec::new(), waiting_for_space: Waiters::default() }
+        Self {
+            capacity,
+            read_protection: READ_PROTECTION,
+            entries: Vec::new(),
+            waiting_for_space: Waiters::default(),
+        }
+    }
+
+    pub(super) fn with_read_protection(self, read_protection: Duration) -> Self {
+        Self { read_protection, ..self }
+    }
+
+    /// The number of an entry of `segment` within `numbers`.
+    pub(super) fn find(&self, segment: Uuid, numbers: Range<usize>) -> Option<usize> {
+        self.entries
+            .iter()
+            .map(|entry| entry.key)
+            .find(|(id, number)| *id == segment && numbers.contains(number))
+            .map(|key| key.1)
+    }
+
+    /// Whether a reader could reserve `bytes` now.
+    pub(super) fn has_space(&self, bytes: u64, now: Tick) -> bool {
+        let protected =
+            self.entries.iter().filter(|it| !it.is_consumed && !it.is_unprotected_for(Duration::ZERO, now));
+        protected.map(|it| it.bytes).sum::<u64>() + self.charge(bytes) <= self.capacity
     }
 
     /// Looks up an entry, or reserves `bytes` for it.
@@ -87,7 +114,7 @@ impl<T> Cache<T> {
         let entry = &mut self.entries[at];
         match (&entry.state, need) {
             (State::Ready(value), Need::Now(_)) => {
-                (entry.protected_until, entry.is_consumed) = (now + READ_PROTECTION, false);
+                (entry.protected_until, entry.is_consumed) = (now + self.read_protection, false);
                 Lookup::Ready(Arc::clone(value))
             }
             (State::Ready(value), Need::Ahead) => Lookup::Ready(Arc::clone(value)),

@@ -12,30 +12,35 @@ use headwater_tier::{RemoteLog, Span};
 
 use super::cache::Need;
 use super::file::WindowFile;
-use super::{Miss, Reader};
+use super::{Extent, Miss, Reader};
 use crate::error::RemoteError;
 use crate::replica::Replica;
 
-/// The maximum number of windows that are downloaded ahead of one reader.
+/// The maximum number of runs that are downloaded ahead of one reader.
 const MAX_READ_AHEAD: usize = 14;
 /// The number of sequential readers that are tracked.
 const MAX_STREAKS: usize = 256;
 
-/// The next offset of recent readers, and the depth of their read-ahead. The depth doubles with each window that a reader finishes,
+/// The last read of recent readers, and the depth of their read-ahead. The depth doubles with each download that a reader finishes,
 /// so a short read downloads little more than it needs.
 #[derive(Default)]
-pub(super) struct Streaks(VecDeque<(TopicIdPartition, Offset, usize)>);
+pub(super) struct Streaks(VecDeque<(TopicIdPartition, Range<Offset>, usize)>);
 
 impl Streaks {
-    /// Records a read of `offsets`, and returns the number of windows to read ahead.
+    /// The position of the read that one at `from` continues. A share group may have acquired only a part of it.
+    fn continued(&self, partition: TopicIdPartition, from: Offset) -> Option<usize> {
+        self.0.iter().position(|(id, last, _)| *id == partition && last.contains(&(from + -1)))
+    }
+
+    /// Records a read of `offsets`, and returns the number of runs to read ahead.
     fn advance(&mut self, partition: TopicIdPartition, offsets: Range<Offset>, ends_window: bool) -> usize {
-        let continued = self.0.iter().position(|(id, next, _)| (*id, *next) == (partition, offsets.start));
+        let continued = self.continued(partition, offsets.start);
         let depth = match continued.and_then(|at| self.0.remove(at)) {
             Some((.., depth)) if ends_window => (2 * depth + 1).min(MAX_READ_AHEAD),
             Some((.., depth)) => depth,
             None => 0,
         };
-        self.0.push_front((partition, offsets.end, depth));
+        self.0.push_front((partition, offsets, depth));
         self.0.truncate(MAX_STREAKS);
         depth
     }
@@ -88,6 +93,8 @@ impl Reader {
     pub(super) fn fail(&self, replica: &Replica, offset: Offset, error: Arc<RemoteError>) -> ErrorCode {
         // Refresh the metadata, which may show that the segment was deleted. That check also reports gaps.
         replica.retention_due.notify_one();
+        // Retry with a single window, because the damage may be in a later window of the run.
+        lock(&self.streaks).0.retain(|(id, ..)| *id != replica.partition.id);
         if !matches!(*error, RemoteError::Gap(_) | RemoteError::Outdated) {
             replica.report_read(&self.context, Some((offset, error)));
         }
@@ -116,16 +123,18 @@ impl<'a> RemoteRead<'a> {
         Ok(Self { reader, replica, local, remote, need: Need::Now(park) })
     }
 
-    /// The first window of a span's segment that has a batch at or after `from`, with its number.
-    fn find(&self, span: &Span, from: Offset) -> Result<Option<(usize, Arc<WindowFile>)>, Miss> {
+    /// The first download of a span's segment that has a batch at or after `from`.
+    fn find(&self, span: &Span, from: Offset) -> Result<Option<(Extent, Arc<WindowFile>)>, Miss> {
         let open = self.reader.segment(&span.segment, self.need)?;
+        let is_sequential = lock(&self.reader.streaks).continued(span.segment.partition, from).is_some();
         for number in open.index.window_for(from)..open.index.window_count() {
             if lock(&open.window_ends)[number].is_some_and(|end| end <= from) {
                 continue;
             }
-            let window = self.reader.window(&open, number, self.need)?;
+            let extent = self.reader.choose_extent(&open, number, is_sequential);
+            let window = self.reader.extent(&open, extent.clone(), self.need)?;
             if window.0.end_offset() > from {
-                return Ok(Some((number, window)));
+                return Ok(Some((extent, window)));
             }
         }
         Ok(None)
@@ -143,7 +152,7 @@ impl<'a> RemoteRead<'a> {
         let found = self
             .find(span, from)?
             .filter(|(_, window)| !window.0.batches_in(from..span.offsets.end).is_empty());
-        let Some((number, window)) = found else { return Ok(Some(span.offsets.end)) };
+        let Some((extent, window)) = found else { return Ok(Some(span.offsets.end)) };
         let is_read_committed = request.bound == FetchBound::LastStable;
         let upper = if is_read_committed { read.last_stable_offset } else { read.high_watermark };
         let Some(selected) =
@@ -158,9 +167,9 @@ impl<'a> RemoteRead<'a> {
         let ends_window = end >= window.0.end_offset().min(span.offsets.end);
         let depth = lock(&self.reader.streaks).advance(span.segment.partition, from..end, ends_window);
         if ends_window {
-            lock(&self.reader.windows).consume((span.segment.id, number));
+            lock(self.reader.cache_of(&extent)).consume((span.segment.id, extent.windows.start));
         }
-        self.read_ahead(from, number + 1, depth);
+        self.read_ahead(from, extent.windows.end, depth);
         (read.available, read.goes_on) = (selected.bytes.len() as u64, true);
         read.slice = Some(LogSlice {
             file: window,
@@ -173,7 +182,7 @@ impl<'a> RemoteRead<'a> {
         Ok(None)
     }
 
-    /// Starts the download of `depth` windows from `next_window` of the segment with offset `from`. Indexes are loaded twice as far
+    /// Starts the download of `depth` runs from `next_window` of the segment with offset `from`. Indexes are loaded twice as far
     /// ahead, because a segment's windows cannot start before them.
     fn read_ahead(&self, from: Offset, mut next_window: usize, depth: usize) {
         let mut distance = 0;
@@ -182,16 +191,19 @@ impl<'a> RemoteRead<'a> {
                 break;
             }
             let Ok(open) = self.reader.segment(&span.segment, Need::Ahead) else {
-                distance += span.bytes().div_ceil(self.reader.window_bytes).max(1) as usize;
+                distance += span.bytes().div_ceil(self.reader.run_bytes).max(1) as usize;
                 continue;
             };
-            let numbers = std::mem::take(&mut next_window).max(open.index.window_for(span.offsets.start))
-                ..open.index.window_count();
-            for number in numbers.clone().take(depth.saturating_sub(distance)) {
-                // The read that needs the window reports a failure.
-                let _ = self.reader.window(&open, number, Need::Ahead);
+            let mut number = std::mem::take(&mut next_window).max(open.index.window_for(span.offsets.start));
+            while number < open.index.window_count() && distance < 2 * depth {
+                let extent = self.reader.choose_extent(&open, number, true);
+                number = extent.windows.end;
+                if distance < depth && extent.is_run {
+                    // The read that needs the run reports a failure.
+                    let _ = self.reader.extent(&open, extent, Need::Ahead);
+                }
+                distance += 1;
             }
-            distance += numbers.len();
         }
     }
 

@@ -1,4 +1,8 @@
-//! Reads remote segments through two caches, of indexes and of windows. A miss starts a download and returns at once.
+//! Reads remote segments through caches. A miss starts a download and returns at once.
+//!
+//! A sequential reader downloads runs of about eight windows, and keeps a run while it pauses between fetches. A first read, a
+//! search, and a reader for which no run fits into the cache download single windows, which one fetch usually consumes. So many
+//! readers neither evict each other's partly read data nor wait for a slow one.
 
 mod cache;
 mod duplicates;
@@ -7,6 +11,7 @@ mod file;
 mod search;
 
 use std::fmt::Display;
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -24,10 +29,14 @@ use cache::{Cache, Lookup, Need};
 use file::WindowFile;
 pub use search::TimeQuery;
 
-/// The number of windows that fit into `headwater.remote.cache.bytes`, unless they would exceed [`MAX_WINDOW_BYTES`].
-const WINDOWS_PER_CACHE: u64 = 32;
-const MAX_WINDOW_BYTES: u64 = 4 << 20;
-const INDEX_CACHE_BYTES: u64 = 16 << 20;
+/// `headwater.remote.cache.bytes` divided by this is the size of a run, up to [`MAX_RUN_BYTES`].
+const RUNS_PER_CACHE: u64 = 32;
+const MAX_RUN_BYTES: u64 = 4 << 20;
+const WINDOWS_PER_RUN: u64 = 8;
+/// How long a partly read run is protected from eviction after each read.
+const RUN_PROTECTION: Duration = Duration::from_secs(10);
+/// The memory for the cached part of segment indexes, which is about 160 KiB for each GiB of records.
+const INDEX_CACHE_BYTES: u64 = 32 << 20;
 /// Limits the downloads of index objects, which are much larger than the part that is cached.
 const CONCURRENT_INDEX_DOWNLOADS: u64 = 8;
 /// How long a failed download is withheld from readers, so that their retries do not overload the store.
@@ -57,11 +66,29 @@ struct OpenSegment {
     window_ends: Mutex<Vec<Option<Offset>>>,
 }
 
+/// The windows of one download, which is cached under the number of the first.
+#[derive(Clone)]
+struct Extent {
+    windows: Range<usize>,
+    is_run: bool,
+}
+
+impl Extent {
+    fn window(number: usize) -> Self {
+        Self { windows: number..number + 1, is_run: false }
+    }
+
+    fn bytes(&self, index: &WindowIndex) -> Range<u64> {
+        index.range(self.windows.start).start..index.range(self.windows.end - 1).end
+    }
+}
+
 pub(crate) struct Reader {
     context: Arc<Context>,
-    window_bytes: u64,
+    run_bytes: u64,
     segments: Mutex<Cache<OpenSegment>>,
     windows: Mutex<Cache<WindowFile>>,
+    runs: Mutex<Cache<WindowFile>>,
     index_downloads: Permits,
     throttle: Throttle,
     streaks: Mutex<fetch::Streaks>,
@@ -72,9 +99,10 @@ impl Reader {
         let cache_bytes = context.values().cache_bytes;
         Self {
             context,
-            window_bytes: (cache_bytes / WINDOWS_PER_CACHE).clamp(1, MAX_WINDOW_BYTES),
+            run_bytes: (cache_bytes / RUNS_PER_CACHE).clamp(WINDOWS_PER_RUN, MAX_RUN_BYTES),
             segments: Mutex::new(Cache::new(INDEX_CACHE_BYTES)),
-            windows: Mutex::new(Cache::new(cache_bytes)),
+            windows: Mutex::new(Cache::new(cache_bytes / 4)),
+            runs: Mutex::new(Cache::new(cache_bytes - cache_bytes / 4).with_read_protection(RUN_PROTECTION)),
             index_downloads: Permits::new(CONCURRENT_INDEX_DOWNLOADS),
             throttle: Throttle::default(),
             streaks: Mutex::default(),
@@ -85,6 +113,7 @@ impl Reader {
         let now = self.context.runtime.now();
         lock(&self.segments).release_idle(now);
         lock(&self.windows).release_idle(now);
+        lock(&self.runs).release_idle(now);
     }
 
     fn segment(
@@ -111,19 +140,48 @@ impl Reader {
         number: usize,
         need: Need<'_>,
     ) -> Result<Arc<WindowFile>, Miss> {
+        self.extent(open, Extent::window(number), need)
+    }
+
+    fn cache_of(&self, extent: &Extent) -> &Mutex<Cache<WindowFile>> {
+        if extent.is_run { &self.runs } else { &self.windows }
+    }
+
+    /// The download from which a window is read: a cached one, or else the rest of its run if that is wanted and fits.
+    fn choose_extent(&self, open: &OpenSegment, number: usize, is_sequential: bool) -> Extent {
+        let (id, run) = (open.segment.id, open.index.run_of(number, self.run_bytes));
+        let has_window = lock(&self.windows).find(id, number..number + 1).is_some();
+        let runs = lock(&self.runs);
+        let cached = runs.find(id, run.start..number + 1);
+        let rest = Extent { windows: cached.unwrap_or(number)..run.end, is_run: true };
+        let bytes = rest.bytes(&open.index);
+        let fits = || runs.has_space(bytes.end - bytes.start, self.context.runtime.now());
+        if cached.is_some() || (is_sequential && !has_window && fits()) {
+            rest
+        } else {
+            Extent::window(number)
+        }
+    }
+
+    fn extent(
+        self: &Arc<Self>,
+        open: &Arc<OpenSegment>,
+        extent: Extent,
+        need: Need<'_>,
+    ) -> Result<Arc<WindowFile>, Miss> {
         let (runtime, key, range) =
-            (&self.context.runtime, (open.segment.id, number), open.index.range(number));
-        let lookup = lock(&self.windows).get(key, range.end - range.start, need, runtime.now());
+            (&self.context.runtime, (open.segment.id, extent.windows.start), extent.bytes(&open.index));
+        let lookup = lock(self.cache_of(&extent)).get(key, range.end - range.start, need, runtime.now());
         if matches!(lookup, Lookup::Reserved) {
             let (reader, open) = (Arc::clone(self), Arc::clone(open));
             runtime.spawn_on(runtime.control_core(), "remote read", move |runtime| async move {
-                let result = reader.download_window(open, number).await;
+                let result = reader.download_extent(open, extent.clone()).await;
                 reader.count_download(result.is_err()).await;
                 if matches!(result, Err(RemoteError::Invalid { .. })) {
                     // Download the indexes again too, because they may be the damaged part.
                     lock(&reader.segments).invalidate((key.0, 0));
                 }
-                lock(&reader.windows).finish(key, result, runtime.now());
+                lock(reader.cache_of(&extent)).finish(key, result, runtime.now());
             });
         }
         ready(lookup)
@@ -140,7 +198,7 @@ impl Reader {
     async fn download_indexes(&self, segment: Arc<RemoteSegment>) -> Result<(OpenSegment, u64), RemoteError> {
         let _permit = self.index_downloads.acquire(1).await;
         let ((manifest, indexes), window_bytes) =
-            (get_indexes(&self.context, &segment).await?, self.window_bytes);
+            (get_indexes(&self.context, &segment).await?, self.run_bytes / WINDOWS_PER_RUN);
         let open = move || {
             let index = WindowIndex::new(&segment, &indexes, window_bytes);
             let index = index.map_err(|error| invalid(&segment, ObjectKind::Indexes, &error))?;
@@ -152,12 +210,12 @@ impl Reader {
         self.context.read_threads.run(open).await
     }
 
-    async fn download_window(
+    async fn download_extent(
         &self,
         open: Arc<OpenSegment>,
-        number: usize,
+        extent: Extent,
     ) -> Result<(WindowFile, u64), RemoteError> {
-        let (context, batches) = (&self.context, open.index.range(number));
+        let (context, batches) = (&self.context, extent.bytes(&open.index));
         // Also download the next batch's base offset, which shows whether that of the window's last batch is too high.
         let range = batches.start..(batches.end + size_of::<i64>() as u64).min(open.segment.bytes);
         let stored = open.manifest.stored_range(range.clone());
@@ -175,11 +233,12 @@ impl Reader {
             let invalid = |error: &dyn Display| invalid(&open.segment, ObjectKind::Log, error);
             let mut bytes = open.manifest.decode_range(range, stored).map_err(|error| invalid(&error))?;
             let next = bytes.split_off(bytes.len().min((batches.end - batches.start) as usize));
-            let window = open.index.verify(number, bytes).map_err(|error| invalid(&error))?;
+            let window =
+                open.index.verify_run(extent.windows.clone(), bytes).map_err(|error| invalid(&error))?;
             if next.first_chunk().is_some_and(|base| i64::from_be_bytes(*base) < window.end_offset().0) {
                 return Err(invalid(&Corruption::Batch(window.end_offset())));
             }
-            lock(&open.window_ends)[number] = Some(window.end_offset());
+            lock(&open.window_ends)[extent.windows.end - 1] = Some(window.end_offset());
             let bytes = window.memory_bytes();
             Ok((WindowFile(window), bytes))
         };

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{Offset, Uuid};
+use headwater_base::{LeaderEpoch, Offset, Uuid};
 use headwater_log::{ExportedSegment, SegmentIndexes};
 use headwater_records::crc32c;
 use headwater_storage::partition::LogView;
@@ -44,11 +44,19 @@ struct Transfers<'a> {
     unfinished: Option<UnfinishedCopy>,
     /// The additional pause after a failed copy, which limits the disk reads of its retries.
     cooldown: Duration,
+    /// The leader epoch in which tiering was seen to be disabled, and the wall-clock time of that. Later copies are not deleted,
+    /// because they can be those of a new leader that has enabled it again.
+    disabled_since: Option<(LeaderEpoch, i64)>,
 }
 
 pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
-    let mut transfers =
-        Transfers { context: &context, replica: &replica, unfinished: None, cooldown: Duration::ZERO };
+    let mut transfers = Transfers {
+        context: &context,
+        replica: &replica,
+        unfinished: None,
+        cooldown: Duration::ZERO,
+        disabled_since: None,
+    };
     let mut schedule = Schedule::new(&context);
     loop {
         // Box the round, so that an idle replica's task stays small.
@@ -107,7 +115,7 @@ impl Transfers<'_> {
         local.leader_epoch == Some(self.replica.partition.leader_epoch())
     }
 
-    async fn delete(&self, tiers: &Tiers) -> Result<bool, RemoteError> {
+    async fn delete(&mut self, tiers: &Tiers) -> Result<bool, RemoteError> {
         let needed_from = || {
             let settings = self.replica.partition.settings().tier;
             if !settings.is_enabled && settings.deletes_on_disable {
@@ -122,9 +130,19 @@ impl Transfers<'_> {
             leader_epoch: tiers.local.leader_epoch.ok_or(RemoteError::Outdated)?,
             abandoned_before_ms: abandoned_before_ms(self.context),
         };
+        let since = self.disabled_since.filter(|(epoch, _)| *epoch == cleanup.leader_epoch);
+        self.disabled_since = (cleanup.needed_from > tiers.local.offsets.start)
+            .then(|| since.unwrap_or((cleanup.leader_epoch, self.context.runtime.wall_clock_ms())));
+        let is_known = |it: &RemoteSegment| {
+            it.offsets.end <= tiers.local.offsets.start
+                || self.disabled_since.is_none_or(|(_, ms)| it.started_ms <= ms)
+        };
         let (mut has_deleted, mut refusal) = (false, None);
-        for (segment, state) in
-            tiers.segments.iter().filter(|(it, state)| cleanup.deletes(it, *state)).take(DELETIONS_PER_ROUND)
+        for (segment, state) in tiers
+            .segments
+            .iter()
+            .filter(|(it, state)| cleanup.deletes(it, *state) && is_known(it))
+            .take(DELETIONS_PER_ROUND)
         {
             let _permit = self.context.transfers.acquire(1).await;
             if !self.still_leads(&tiers.local) || needed_from() != cleanup.needed_from {
@@ -179,9 +197,10 @@ impl Transfers<'_> {
         let _permit = context.transfers.acquire(1).await;
         if let Some(failed) = self.unfinished.as_ref().filter(|it| !it.is_verified) {
             // Discard the parts first: if the store is still unavailable, the segment is then not read from disk again.
-            segments::abort_upload(context, &failed.segment)
-                .await
-                .inspect_err(|_| context.counters.copy_errors.add_shared(1))?;
+            segments::abort_upload(context, &failed.segment).await.inspect_err(|_| {
+                context.counters.copy_requests.add_shared(1);
+                context.counters.copy_errors.add_shared(1);
+            })?;
         }
         let (partition, local) = (Arc::clone(&self.replica.partition), tiers.local.clone());
         let started = context.runtime.now();

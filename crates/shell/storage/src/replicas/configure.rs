@@ -50,6 +50,12 @@ impl Replicas {
             // Apache Kafka's controller accepts this setting for internal topics, and its brokers ignore it.
             overrides.remove("remote.storage.enable");
         }
+        let is_disabled =
+            overrides.get("remote.storage.enable").is_some_and(|it| it.trim().eq_ignore_ascii_case("false"));
+        if is_disabled && image.topics.by_name(METADATA_TOPIC).is_some() {
+            // Tiering can be disabled only with this setting. Finish the deletion even if it has been removed since.
+            overrides.insert("remote.log.delete.on.disable".to_owned(), "true".to_owned());
+        }
         let node = self.storage.config();
         PartitionSettings {
             topic: node.topic_values(&overrides),

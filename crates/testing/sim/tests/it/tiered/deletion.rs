@@ -54,6 +54,16 @@ fn disabling_deletes_all_objects_and_enabling_copies_the_local_log() {
 }
 
 #[test]
+fn a_disabled_topic_is_cleaned_up_although_its_deletion_setting_was_reset() {
+    let tiered = Tiered::filled(&[3]);
+    tiered.stop(3);
+    tiered.set(&[("remote.storage.enable", "false"), ("remote.log.delete.on.disable", "true")]);
+    tiered.set(&[("remote.log.delete.on.disable", "false")]);
+    tiered.start(3);
+    tiered.await_segments(TOPIC, &[]);
+}
+
+#[test]
 fn disabling_copies_keeps_all_objects() {
     let tiered = Tiered::filled(&[2, 3]);
     tiered.set(&[("remote.log.copy.disable", "true"), ("local.retention.bytes", "-2")]);
