@@ -45,6 +45,7 @@ pub enum Captures<'a> {
 pub fn compile(translated: &str, max_program_bytes: usize) -> Result<Regex, String> {
     match regex::RegexBuilder::new(translated).size_limit(max_program_bytes).build() {
         Ok(regex) => Ok(Regex::Linear(regex)),
+        Err(_) if has_differing_escape(translated) => Err("unrecognized escape sequence".to_owned()),
         Err(_) if needs_backtracking(translated) => fancy_regex::RegexBuilder::new(translated)
             .backtrack_limit(MAX_BACKTRACKING_STEPS)
             .max_prog_size(MAX_INSTRUCTIONS)
@@ -61,7 +62,13 @@ pub fn reason(error: &dyn std::error::Error) -> String {
     error.to_string().lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned()
 }
 
-fn needs_backtracking(pattern: &str) -> bool {
+/// Whether a pattern has `\h`, `\H` or `\G`, which `fancy-regex` accepts with another meaning than Java.
+fn has_differing_escape(pattern: &str) -> bool {
+    pattern.split(r"\\").any(|part| [r"\h", r"\H", r"\G"].iter().any(|escape| part.contains(escape)))
+}
+
+/// Whether a translated pattern has look-around or a numbered backreference.
+pub fn needs_backtracking(pattern: &str) -> bool {
     Parser::new()
         .parse(pattern)
         .is_err_and(|error| matches!(error.kind(), UnsupportedLookAround | UnsupportedBackreference))
@@ -161,6 +168,15 @@ impl<'a> Captures<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn escapes_with_another_meaning_than_in_java_are_refused() {
+        for (pattern, is_valid) in
+            [(r"(?<=a)\h", false), (r"(?<=\G.)", false), (r"(?<=a)\\h", true), (r"(?<=a)\\\H", false)]
+        {
+            assert_eq!(compile(pattern, 1 << 20).is_ok(), is_valid, "{pattern}");
+        }
+    }
 
     #[test]
     fn only_a_backtracking_pattern_has_a_limit_on_matches() {

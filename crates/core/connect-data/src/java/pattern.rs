@@ -7,9 +7,14 @@ use headwater_java_regex::{LimitError, Regex};
 const MAX_PROGRAM_BYTES: usize = 10 << 20;
 
 /// Translates a Java regular expression for the `regex` crate. Unlike in Java, `\w` matches all Unicode letters; existing table and
-/// column lists rely on that.
+/// column lists rely on that. A pattern with look-around has Java's ASCII classes, because Unicode ones exceed its size limit.
 fn translated(pattern: &str) -> String {
-    translate(pattern, Ascii::Nothing)
+    let unicode = translate(pattern, Ascii::Nothing);
+    if headwater_java_regex::needs_backtracking(&unicode) {
+        translate(pattern, Ascii::Classes)
+    } else {
+        unicode
+    }
 }
 
 fn compile(pattern: &str) -> Result<Regex, String> {
@@ -106,4 +111,15 @@ fn template(regex: &Regex, replacement: &str) -> Result<String, String> {
         }
     }
     Ok(template)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_look_around_pattern_can_repeat_a_class() {
+        let replacement = Replacement::new(r"(?!tmp)(\w{3})_(.*)", "$2").expect("the pattern is valid");
+        assert_eq!(replacement.apply("abc_orders").expect("the text is short").as_deref(), Some("orders"));
+    }
 }
