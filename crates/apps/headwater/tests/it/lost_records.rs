@@ -91,3 +91,15 @@ fn accept_loss_names_a_leaderless_partition_and_handles_the_others() {
     user.refused("cluster accept-loss orders --execute", &format!("Accepted the loss of {RANGE}."));
     user.refused("cluster accept-loss orders", "1 partition without a leader, such as orders-1,");
 }
+
+#[test]
+fn a_single_node_skips_a_segment_that_is_deleted_while_it_runs() {
+    let user = with_three_segments();
+    user.ok("stop");
+    user.ok(&format!(
+        "{START} --override log.initial.task.delay.ms=0 --override headwater.log.scrub.interval.ms=1000"
+    ));
+    std::fs::remove_file(user.folder.path().join("one/orders-0/00000000000000000001.log")).unwrap();
+    user.status(RANGE);
+    assert_eq!(user.ok(&format!("consume orders {SERVER}")), "a\nc\n");
+}

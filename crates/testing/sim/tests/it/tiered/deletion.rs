@@ -59,7 +59,7 @@ fn a_disabled_topic_is_cleaned_up_although_its_deletion_setting_was_reset() {
     tiered.stop(3);
     tiered.set(&[("remote.storage.enable", "false"), ("remote.log.delete.on.disable", "true")]);
     tiered.set(&[("remote.log.delete.on.disable", "false")]);
-    tiered.start(3);
+    tiered.start(&[3]);
     tiered.await_segments(TOPIC, &[]);
 }
 

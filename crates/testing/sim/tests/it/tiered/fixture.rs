@@ -204,9 +204,16 @@ impl Tiered {
 
     /// Sends one Fetch with an offset for each topic. Returns each topic's error and [`numbers`].
     pub fn fetch(&self, wanted: &[(&str, i64)]) -> Vec<(ErrorCode, Vec<(i64, i64)>)> {
+        self.fetch_up_to(1 << 20, wanted)
+    }
+
+    pub fn fetch_up_to(
+        &self,
+        partition_max_bytes: i32,
+        wanted: &[(&str, i64)],
+    ) -> Vec<(ErrorCode, Vec<(i64, i64)>)> {
         let topics = wanted.iter().map(|&(topic, fetch_offset)| {
-            let partition =
-                fetch::FetchPartition { fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() };
+            let partition = fetch::FetchPartition { fetch_offset, partition_max_bytes, ..Default::default() };
             fetch::FetchTopic { topic: topic.to_owned(), partitions: vec![partition], ..Default::default() }
         });
         let request = fetch::FetchRequest {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_base::ErrorCode;
 use headwater_sim::store::StoreFault;
 
-use super::fixture::{FILLED, TASK_INTERVAL, Tiered};
+use super::fixture::{BATCH_BYTES, FILLED, TASK_INTERVAL, Tiered};
 use crate::three::TOPIC;
 
 #[test]
@@ -66,4 +66,33 @@ fn list_offsets_searches_both_tiers() {
     tiered.delete_records(37);
     assert_eq!([0, 49, 52, 90].map(find), [37, 49, 52, -1]);
     assert_eq!(tiered.offset(TOPIC, -3), 54);
+}
+
+#[test]
+fn a_pausing_consumer_of_more_partitions_than_fit_the_cache_downloads_its_records_once() {
+    let tiered = Tiered::new(&[2], 1);
+    let names: Vec<_> = (0..40).map(|number| format!("many{number}")).collect();
+    for name in &names {
+        tiered.create_tiered(name, &[2]);
+        tiered.produce(name, 0..11);
+    }
+    tiered.three.sim.run_for(10 * TASK_INTERVAL);
+    let mut positions: Vec<_> = names.iter().map(|name| (name.as_str(), 0)).collect();
+    for _ in 0..60 {
+        let fetched = tiered.fetch_up_to(BATCH_BYTES as i32, &positions);
+        positions
+            .iter_mut()
+            .zip(fetched)
+            .for_each(|((_, offset), (_, records))| *offset += records.len() as i64);
+        positions.retain(|(_, offset)| *offset < 10);
+        if positions.is_empty() {
+            break;
+        }
+        positions.rotate_left(1);
+        tiered.three.sim.run_for(Duration::from_secs(1));
+    }
+    assert_eq!(positions, []);
+    let downloaded = tiered.node(2).broker().unwrap().remote.as_ref().unwrap().counters().fetch_bytes.get();
+    let delivered = 40 * 10 * BATCH_BYTES as u64;
+    assert!((delivered..delivered * 11 / 10).contains(&downloaded), "{downloaded} for {delivered}");
 }
