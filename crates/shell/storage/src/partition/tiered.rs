@@ -243,8 +243,17 @@ impl Partition {
         prefix: LogPrefix,
         now_ms: i64,
     ) -> Result<(), FollowError> {
-        // Restart at the log start offset first, so that it is checkpointed before a later segment exists.
-        self.restart_as_follower(epoch, prefix.offsets.start, now_ms)?;
+        // Checkpoint the log start offset before a later segment exists, without lowering the high watermark meanwhile.
+        let (start, mut state) = (prefix.offsets.start, self.state());
+        state.check_follows(self, epoch)?;
+        let advanced = (start < state.high_watermark).then(|| state.log.increase_log_start_offset(start));
+        drop(state);
+        match advanced {
+            Some(advanced) => advanced
+                .and_then(|_| self.checkpoint_log_start())
+                .map_err(|error| self.disk_failed("a checkpoint", &error))?,
+            None => self.restart_as_follower(epoch, start, now_ms)?,
+        }
         self.cut(epoch, prefix.offsets.end, |log| {
             if log.is_tiered() { log.restart_after(prefix, now_ms) } else { Ok(()) }
         })
