@@ -78,3 +78,13 @@ fn joining_nodes_inherit_the_location_and_replicate_the_metadata_topic() {
     user.ok("stop 9092");
     says(&user.ok("consume t"), &["old"]);
 }
+
+#[test]
+fn consume_waits_for_a_slow_download() {
+    let user = User::with_own_address();
+    // At this rate, the batch of 71 bytes takes five seconds.
+    let rate = "--override remote.log.manager.fetch.max.bytes.per.second=14";
+    user.ok(&format!("{START} --data one --listen HOST:9092 --tiered-storage store {rate}"));
+    create_tiered_topic(&user);
+    says(&user.ok("consume t"), &["old"]);
+}

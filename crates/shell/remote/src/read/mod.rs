@@ -91,6 +91,8 @@ pub(crate) struct Reader {
     runs: Mutex<Cache<WindowFile>>,
     index_downloads: Permits,
     throttle: Throttle,
+    /// Passes downloads through the throttle in order. Otherwise a reader would also wait for the quota of its read-ahead.
+    throttle_turn: Permits,
     streaks: Mutex<fetch::Streaks>,
 }
 
@@ -105,6 +107,7 @@ impl Reader {
             runs: Mutex::new(Cache::new(cache_bytes - cache_bytes / 4).with_read_protection(RUN_PROTECTION)),
             index_downloads: Permits::new(CONCURRENT_INDEX_DOWNLOADS),
             throttle: Throttle::default(),
+            throttle_turn: Permits::new(1),
             streaks: Mutex::default(),
         }
     }
@@ -220,9 +223,11 @@ impl Reader {
         let range = batches.start..(batches.end + size_of::<i64>() as u64).min(open.segment.bytes);
         let stored = open.manifest.stored_range(range.clone());
         let stored = stored.map_err(|error| invalid(&open.segment, ObjectKind::Manifest, &error))?;
+        let turn = self.throttle_turn.acquire(1).await;
         self.throttle
             .moved(&context.runtime, stored.end - stored.start, || context.values().fetch_rate, || false)
             .await;
+        drop(turn);
         let stored = if stored.is_empty() {
             Vec::new()
         } else {

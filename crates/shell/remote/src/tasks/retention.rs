@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use headwater_base::config::remote::Limits;
-use headwater_log::LogError;
+use headwater_log::{LogError, Uncopied};
 use headwater_storage::housekeeping::remove_later;
 use headwater_storage::partition::Retired;
 use headwater_tier::policy;
@@ -50,7 +50,11 @@ fn retain(replica: &Replica, tiers: &Tiers, now_ms: i64) -> Result<Option<Retire
     let (Tiers { local, remote, segments, tiered_end, confirmed_end }, partition) =
         (tiers, &replica.partition);
     let uncopied = partition.uncopied(*tiered_end, now_ms)?;
-    replica.set_uncopied(uncopied);
+    replica.set_uncopied(if partition.settings().tier.is_copy_disabled {
+        Uncopied::default()
+    } else {
+        uncopied
+    });
     let mut start = policy::start_after_deletions(segments, remote, local.offsets.start..local.local_start);
     if local.leader_epoch.is_some() {
         let config = partition.log_config();

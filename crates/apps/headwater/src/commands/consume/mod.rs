@@ -65,12 +65,12 @@ pub struct ConsumeArguments {
     pub selection: SelectionArguments,
 }
 
-/// The poll timeout. Transaction markers and aborted records may follow the last visible record, so an empty poll means the end of the
-/// topic once the broker has responded for each partition and the lag no longer changes.
+/// The poll timeout. An empty poll does not mean the end of the topic: the broker may be throttling the client, or downloading the
+/// records from tiered storage.
 const SILENCE: Duration = Duration::from_secs(1);
-/// The command fails after this many polls without a response from the broker.
+/// The command fails after this many polls without progress.
 const MAX_SILENCES: u32 = 60;
-/// The number of polls without a response between two diagnoses of the cluster.
+/// The number of polls without progress between two diagnoses of the cluster.
 const SILENCES_PER_DIAGNOSIS: u32 = 5;
 /// The factor by which `--tail` extends its search range.
 const TAIL_GROWTH: i64 = 16;
@@ -217,7 +217,7 @@ impl Reader<'_> {
 
     /// The next records, or `None` at the end of the topic.
     async fn next_batch(&self, follows: bool) -> Result<Option<Batch>, Failure> {
-        let (mut silences, mut earlier_lag) = (0, None);
+        let (mut silences, mut earlier_positions) = (0, None);
         loop {
             let batch = self.consumer.poll(SILENCE).await?;
             if !batch.is_empty() {
@@ -226,24 +226,25 @@ impl Reader<'_> {
             if follows {
                 continue;
             }
-            match self.open.keys().map(|partition| self.consumer.lag(partition)).sum::<Option<i64>>() {
-                Some(0) => return Ok(None),
-                // The lag has stopped changing. Check the cluster's health before ending, so that an unavailable partition is not
-                // mistaken for the end of the topic.
-                lag @ Some(_) if lag == earlier_lag => return self.watch.check().await.map(|()| None),
-                lag @ Some(_) => earlier_lag = lag,
-                None => {
-                    (silences, earlier_lag) = (silences + 1, None);
-                    if silences == MAX_SILENCES {
-                        return Err(Failure(format!(
-                            "topic {}: the broker does not respond",
-                            self.arguments.topic.name()
-                        )));
-                    }
-                    if silences % SILENCES_PER_DIAGNOSIS == 0 {
-                        self.watch.check().await?;
-                    }
-                }
+            // Compare the positions with the end offsets, because markers and aborted records may follow the last visible record.
+            let positions = self.consumer.positions();
+            let unfinished = self.open.iter().find(|(partition, end)| {
+                self.consumer.lag(partition) != Some(0)
+                    && positions.get(*partition).is_none_or(|it| it.offset < **end)
+            });
+            let Some((partition, end)) = unfinished else { return Ok(None) };
+            silences = if earlier_positions.as_ref() == Some(&positions) { silences + 1 } else { 1 };
+            earlier_positions = Some(positions);
+            if silences == MAX_SILENCES {
+                return Err(Failure(format!(
+                    "{partition}: the broker does not respond with the records before offset {end}. `headwater status` may show why."
+                )));
+            }
+            if silences % SILENCES_PER_DIAGNOSIS == 0 {
+                self.watch.check().await?;
+            }
+            if silences == 2 * SILENCES_PER_DIAGNOSIS {
+                eprintln!("Still waiting for records of {partition}.");
             }
         }
     }
