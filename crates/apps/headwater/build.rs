@@ -8,7 +8,8 @@ use std::path::PathBuf;
 use std::process::Command;
 
 const PACK_RELOCATIONS: &str = "-Wl,-z,pack-relative-relocs";
-/// Many generic functions compile to the same code. After folding, a backtrace shows the same function name for all of them.
+/// The linker flag that merges functions with identical machine code, which many generic functions have. A backtrace then shows the same
+/// name for all merged functions.
 const FOLD_IDENTICAL_CODE: &str = "-Wl,--icf=all";
 /// Also folds read-only data, such as vtables, panic locations and exception tables, and then the functions that differed only in their
 /// copies. A constant whose address has a meaning must stay unique: mimalloc has two equal ones, and one of them means "out of memory".

@@ -1,4 +1,4 @@
-//! A schema in a file, as commands take it.
+//! Reads a schema file named on the command line, determines its format and resolves its references.
 
 use std::fs::File;
 use std::io::Read as _;

@@ -27,7 +27,7 @@ pub fn read_client(file: &Path) -> Result<BTreeMap<String, String>, Failure> {
     providers::resolve_for_client(read(file)?).map_err(|error| Failure::about(file.display(), error))
 }
 
-/// The services' settings among a node's, with the client properties that they name.
+/// Extracts the hosted services' configuration from a node's settings, and loads the client properties file that it names, if any.
 pub fn services(texts: &BTreeMap<String, String>) -> Result<Plan, Failure> {
     let mut plan = Plan::of_node(texts)?;
     if let Some(file) = plan.get(services::COMMAND_CONFIG) {

@@ -49,7 +49,7 @@ pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
     };
     let root = Path::new(&config.metadata_log_dir);
     fs::create_dir_all(root.join(METADATA_DIR))?;
-    // No fsync: the directory need not survive a power loss.
+    // Write the formatted directory's files without fsync, because a test broker's data need not survive a power loss.
     format
         .files(DIRECTORY_ID, true)
         .iter()

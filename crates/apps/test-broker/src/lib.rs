@@ -13,7 +13,7 @@
 //!
 //! The test broker is configured only in code; it reads no command line or configuration file.
 
-// This crate is a public API.
+// Require documentation on every public item, because this crate is a public library.
 #![warn(missing_docs)]
 
 mod folder;

@@ -104,7 +104,7 @@ fn node(broker: &DescribeClusterBroker) -> String {
     format!("{host}:{port} (id: {id} rack: {rack} isFenced: {})", broker.is_fenced)
 }
 
-/// `Node.hashCode`.
+/// Computes a broker's hash code as Kafka's Java `Node.hashCode` does.
 fn node_hash(node: &DescribeClusterBroker) -> i32 {
     let parts = [
         string_hash(&node.host),

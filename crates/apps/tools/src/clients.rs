@@ -17,7 +17,7 @@ pub fn consumer_config(properties: &Properties) -> Result<ConsumerConfig, Thrown
     match ConsumerConfig::from_properties(properties) {
         Ok((config, _)) => Ok(config),
         Err(error) if is_validation_error(&error) => Err(error.into()),
-        // Kafka wraps errors found during client construction in another exception.
+        // Wrap errors other than validation errors in an outer exception, as the constructor of Kafka's consumer does.
         Err(error) => Err(failed("consumer", &error)),
     }
 }

@@ -23,7 +23,7 @@ pub fn block_on<F: Future>(main: impl FnOnce(Runtime) -> F) -> F::Output {
 
 /// Loads a properties file, with the errors of `Utils.loadProps`.
 pub fn load_properties(path: &str) -> Result<Properties, Thrown> {
-    // An empty path means the current directory.
+    // Treat an empty path as the current directory, so that it fails with "Is a directory".
     let bytes = std::fs::read(if path.is_empty() { "." } else { path }).map_err(|error| {
         let class = match error.kind() {
             std::io::ErrorKind::NotFound => "java.nio.file.NoSuchFileException",

@@ -46,12 +46,12 @@ impl Console {
         self.text("\n");
     }
 
-    /// Text on standard output.
+    /// Writes text to standard output without adding a newline.
     pub fn text(&mut self, text: impl AsRef<str>) {
         self.bytes(text.as_ref().as_bytes());
     }
 
-    /// Bytes on standard output.
+    /// Writes raw bytes to standard output, ignoring errors.
     pub fn bytes(&mut self, bytes: &[u8]) {
         let _ = self.out.write_all(bytes);
     }
@@ -63,7 +63,7 @@ impl Console {
         let _ = self.err.flush();
     }
 
-    /// Text on standard error.
+    /// Writes text to standard error without adding a newline, after flushing standard output.
     pub fn error_text(&mut self, text: impl AsRef<str>) {
         self.flush();
         let _ = self.err.write_all(text.as_ref().as_bytes());
@@ -98,7 +98,7 @@ pub enum Stop {
     Thrown(Thrown),
 }
 
-/// An error in the form of a Java exception.
+/// An error with a Java exception class, message and cause, so that the tools can print it exactly as Kafka's tools do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Thrown {
     /// The exception's class, with its package.
@@ -126,7 +126,7 @@ impl Thrown {
         Self { cause: Some(cause.into()), ..self }
     }
 
-    /// A `java.lang.IllegalArgumentException`.
+    /// Creates an error that is printed as a `java.lang.IllegalArgumentException` with this message.
     pub fn illegal_argument(message: impl Into<String>) -> Self {
         Self::new("java.lang.IllegalArgumentException", message)
     }

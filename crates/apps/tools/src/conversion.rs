@@ -24,7 +24,7 @@ pub trait Encode {
 }
 
 pub trait Decode: Debug {
-    /// The text of a key or value. It is not called for a key that has a `key.deserializer`.
+    /// Decodes a record's key or value to text for printing. It is not called for keys if `key.deserializer` is set.
     fn decode(
         &self,
         topic: &str,

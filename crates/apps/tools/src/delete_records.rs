@@ -41,7 +41,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     help_or_version(console, &options, &arguments, about)?;
     require(console, &options, &["bootstrap-server", "offset-json-file"])?;
     let properties = properties_of(&options)?;
-    // Configuration errors are reported before the offset file is read.
+    // Validate the client configuration now, so that its errors are reported before those of the offset file.
     admin_config(&properties)?;
     let path = options.value("offset-json-file")?.unwrap_or_default();
     let wanted = wanted(&read_text(&path)?)?;

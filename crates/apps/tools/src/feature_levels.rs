@@ -33,7 +33,7 @@ pub fn mapping(release: &str, format: Format, console: &mut Console) -> Result<(
     Ok(())
 }
 
-/// `{name: level}`.
+/// Builds a JSON object that maps each feature's name to its level.
 fn levels<'a>(features: impl Iterator<Item = (&'a str, i16)>) -> Json {
     Json::Object(features.map(|(name, level)| (name.to_owned(), Json::Number(i64::from(level)))).collect())
 }

@@ -21,8 +21,8 @@ pub fn read_text(path: &str) -> Result<String, Thrown> {
 
 /// The entries of a properties file, of a client or of a node.
 ///
-/// Java reads properties files as Latin-1. With a UTF-8 file, Kafka therefore garbles non-ASCII characters and stores its data in a
-/// directory with the garbled name. That directory is used if it exists and the intended one does not.
+/// Kafka reads properties files as Latin-1, so with a UTF-8 file it garbles non-ASCII directory names and stores its data under the
+/// garbled name. This function selects that directory instead of the intended one if it alone exists, or it alone is formatted.
 pub fn parse_properties(bytes: &[u8]) -> Result<Properties, Unreadable> {
     let mut entries = properties::read(bytes)?;
     if bytes.is_ascii() {

@@ -7,7 +7,7 @@ use crate::json::Json;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// Byte for byte what Kafka's tool prints.
+    /// The output format that matches Apache Kafka's tool byte for byte.
     Kafka,
     /// One JSON value.
     Json,

@@ -162,7 +162,7 @@ enum Partitions {
     /// The listed partitions, or all if the list is empty.
     These(Vec<i32>),
     One(i32),
-    /// A range with an exclusive end.
+    /// Selects the partitions from the first index (inclusive) to the second (exclusive).
     Range(i32, i32),
 }
 

@@ -45,7 +45,7 @@ impl Json {
         Self::Object(members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
     }
 
-    /// A member of an object.
+    /// Looks up a JSON object's member by name; `None` if it is missing or this value is not an object.
     pub fn get(&self, name: &str) -> Option<&Json> {
         match self {
             Self::Object(members) => members.iter().find(|(it, _)| it == name).map(|(_, value)| value),
@@ -123,7 +123,8 @@ impl Json {
         }
     }
 
-    /// A required member, with the errors of Kafka's `JsonObject`.
+    /// Returns a required member of this JSON object. If the member is missing or the value is not an object, fails with the same error
+    /// as Kafka's `JsonObject`.
     pub fn member(&self, name: &str) -> Result<&Json, Thrown> {
         let missing = || mapping_error(format!("No such field exists: `{name}`"));
         self.is_object()?;
@@ -138,7 +139,7 @@ impl Json {
         }
     }
 
-    /// An integer in the range of the Java type `kind`.
+    /// Reads this JSON value as an integer, and fails unless it fits the Java type named by `kind`.
     pub fn whole(&self, kind: &str) -> Result<i64, Thrown> {
         let wrong = || mapping_error(format!("Expected `{kind}` value, received {self}"));
         let number = self.number().ok_or_else(wrong)?;

@@ -8,7 +8,7 @@ const EXCERPT: usize = 40;
 
 /// The object in a file. Text after it is ignored, as in Kafka's tools, unless it contains a second object.
 ///
-/// `invalid` is the tool's own exception for a syntax error; it gets the line, the column and the reason as its cause.
+/// On a JSON syntax error, returns the calling tool's exception `invalid`, with the line, column and reason attached as its cause.
 pub(crate) fn read(text: &str, invalid: Thrown) -> Result<Json, Thrown> {
     // Parse a blank file as an empty value, so that it fails as a non-object rather than as a syntax error, as in Kafka's tools.
     let parsed =

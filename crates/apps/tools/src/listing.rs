@@ -5,7 +5,7 @@ use crate::format::Format;
 use crate::json::Json;
 use crate::table::{Cell, Table};
 
-/// A cell without a value.
+/// The text printed in a table cell that has no value.
 pub(crate) const MISSING: &str = "-";
 
 pub(crate) const GROUP: Column = text("GROUP", "group", 15).growing();
@@ -18,7 +18,7 @@ pub(crate) struct Column {
     is_number: bool,
     /// The width in Kafka's layout.
     width: usize,
-    /// Whether Kafka widens the column for its longest cell.
+    /// Whether the column widens to fit its longest cell in the output layout of Kafka's tool.
     grows: bool,
     /// The separator after the column in Kafka's layout.
     separator: &'static str,

@@ -12,7 +12,7 @@ use crate::console::Thrown;
 /// The number of buffered bytes that triggers a write.
 const FULL: usize = 64 * 1024;
 
-/// Standard output.
+/// A buffered writer for standard output, whose blocking writes run on an I/O thread.
 pub struct Output {
     pool: IoPool,
     file: Arc<File>,

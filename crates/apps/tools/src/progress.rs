@@ -10,7 +10,7 @@ const PATIENCE: Duration = Duration::from_millis(400);
 /// The interval between redraws.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// One line of progress.
+/// A progress indicator for a long-running command, redrawn on one terminal line and hidden if there is no terminal.
 pub struct Progress {
     /// Whether the progress line is displayed, which requires a terminal.
     shown: bool,

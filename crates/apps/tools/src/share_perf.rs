@@ -167,7 +167,7 @@ async fn measure(runtime: &Runtime, options: &OptionSet<'_>, console: &mut Conso
         run.summarize(options, &workers, times);
     }
     let close = async |worker: &Worker| {
-        // As in Kafka, records that could not be acknowledged do not change the result.
+        // Ignore errors from the final acknowledgement commit and close: as in Kafka, they do not change the benchmark's result.
         let _ = (worker.consumer.commit().await, worker.consumer.close().await);
         Ok(())
     };

@@ -22,7 +22,7 @@ pub struct Screen {
 }
 
 impl Screen {
-    /// The process's terminal.
+    /// Detects the width of the terminal on standard output, if any, and whether to use colours.
     pub fn of_process() -> Self {
         use std::io::IsTerminal as _;
         let terminal = std::io::stdout().is_terminal();
@@ -111,7 +111,7 @@ impl<T: Into<String>> From<T> for Cell {
 
 /// The marker between columns. It counts towards the width and is printed as a space.
 const GAP: char = '\u{e000}';
-/// The line below the header.
+/// A private-use character that marks the horizontal line below the table's header during layout.
 const RULE: char = '\u{e001}';
 /// The distance between two columns: one space of padding plus the gap.
 const GAP_WIDTH: usize = 2;
@@ -142,7 +142,8 @@ impl Table {
         self.rows.push(cells.into_iter().map(Into::into).collect());
     }
 
-    /// Adds a line above the following rows, which get a header of their own.
+    /// Starts a new section of the table: `text` is printed above the rows that are added next, and the column header is repeated for
+    /// them.
     pub fn title(&mut self, text: &str) {
         self.titles.push((self.rows.len(), text.to_owned()));
     }

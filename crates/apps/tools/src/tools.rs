@@ -11,7 +11,7 @@ use crate::{
     streams_groups, streams_reset, topics, transactions, verifiable_consumer, verifiable_producer,
 };
 
-/// One tool.
+/// One of Kafka's command-line tools: its name, description and entry point.
 pub struct Tool {
     /// The name of Kafka's script, without `.sh`.
     pub name: &'static str,

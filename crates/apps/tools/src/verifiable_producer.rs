@@ -146,7 +146,7 @@ async fn produce(runtime: &Runtime, producer: &Producer, values: &Values, consol
     let code = {
         let sending = send_all(runtime, producer, values, &told, &mut sent, console);
         match select2(signal.as_mut(), pin!(sending)).await {
-            // The JVM's exit codes after a signal.
+            // Exit with the JVM's codes: 130 after SIGINT, and 143 (that of SIGTERM) after any other shutdown signal.
             Either::First(Ok(Signal::Interrupt)) => 130,
             Either::First(_) => 143,
             Either::Second(()) => 0,

@@ -14,7 +14,7 @@ use crate::environment::Environment;
 use crate::service::{AwsConfig, Service, endpoint};
 use crate::transport::{Transport, connect_error};
 
-/// A connector's access to one service.
+/// A connector's client for one AWS service: its region, endpoint, HTTP client and credentials.
 pub struct Aws {
     service: &'static str,
     pub(crate) region: String,

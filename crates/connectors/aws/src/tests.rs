@@ -1,4 +1,5 @@
-//! Each source of credentials against one mock on the loopback interface, which is also the endpoint of every service.
+//! Tests each AWS credential source against one mock HTTP server on the loopback interface, which also acts as every AWS service
+//! endpoint.
 
 use std::time::Duration;
 
@@ -237,7 +238,7 @@ async fn a_role_is_assumed_once_with_the_other_credentials_and_a_refusal_is_fata
     Ok(())
 }
 
-/// The signatures are those of botocore's `SigV4QueryAuth`, which AWS's MSK signer for Python calls.
+/// Checks that MSK IAM tokens have the signatures that botocore's `SigV4QueryAuth` computes, which AWS's MSK signer for Python uses.
 #[test]
 fn an_msk_token_has_the_signature_that_botocore_computes() {
     for (token, signature) in [

@@ -1,4 +1,4 @@
-//! The size and timing of a task's polls.
+//! Limits how many change events a source task's poll returns, and how long it waits for them.
 
 use std::time::Duration;
 
@@ -26,7 +26,8 @@ impl Batch {
         Self { records: Vec::new(), bytes: 0, started: Instant::now() }
     }
 
-    /// When to start the next batch, if not at once.
+    /// The earliest time at which to collect the next batch of change events; `None`, meaning at once, if this batch is at least half
+    /// full.
     pub fn next_poll(&self) -> Option<Instant> {
         (!self.is_half_full()).then(|| self.started + LINGER)
     }
@@ -53,7 +54,7 @@ impl Batch {
     }
 }
 
-/// Fires once for each period.
+/// A periodic timer: its interval, and the time at which it is next due.
 pub struct Timer {
     period: Duration,
     next: Instant,

@@ -17,7 +17,7 @@ pub const DEBEZIUM_VERSION: &str = "3.7.1.Final";
 const SNAPSHOT_MARKERS: [&str; 7] =
     ["true", "first", "first_in_data_collection", "last_in_data_collection", "last", "false", "incremental"];
 
-/// The field `snapshot` of the block `source`.
+/// The value of `source.snapshot` in a Debezium change event: whether the event comes from a snapshot, and its position in that snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotMarker {
     Middle = 0,

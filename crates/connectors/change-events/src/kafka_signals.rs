@@ -17,7 +17,8 @@ pub fn topic(settings: &CommonSettings, queue: &SnapshotQueue) -> Option<SignalT
     })
 }
 
-/// Whether rows of the signal table are ignored.
+/// Whether Debezium's `kafka` signal channel is enabled without the `source` channel, so that rows in the database's signal table are
+/// ignored.
 pub fn is_only_channel(settings: &CommonSettings) -> bool {
     is_enabled(settings, SignalChannel::Kafka) && !is_enabled(settings, SignalChannel::Source)
 }

@@ -1,4 +1,4 @@
-//! What the connectors for change data capture share, in the format of Debezium.
+//! Shared code with which the change data capture connectors produce change events in Debezium's format.
 //!
 //! [`definitions`] and [`CommonSettings`] have the settings that Debezium's connectors have in common. [`Envelopes`] makes change
 //! events, tombstones, transaction boundaries and heartbeats. [`values`] and [`time`] have the representations of column values, and

@@ -177,7 +177,7 @@ impl Mapper {
             (Self::Mask(mask), _) => mask.clone(),
             (Self::Hash(hash), Value::String(text)) => hash.of(&text).into(),
             (Self::Truncate(limit), Value::String(text)) => {
-                // The length limit counts UTF-16 code units, as in Java.
+                // Truncate the string to `limit` UTF-16 code units, which is how Java measures its length.
                 let mut units = 0;
                 let is_past_limit = |c: char| {
                     units += c.len_utf16();

@@ -60,7 +60,7 @@ impl Filter {
     }
 }
 
-/// Replaces what Kafka does not allow in a topic's name.
+/// Makes a valid Kafka topic name: replaces illegal characters with `_`, and truncates to 249 characters.
 pub fn topic_name(name: &str) -> String {
     const MAX_LENGTH: usize = 249;
     let valid = |unit: u16| match u8::try_from(unit) {

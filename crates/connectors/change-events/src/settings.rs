@@ -33,7 +33,7 @@ impl CommonSettings {
         topic_name(&parts.join(&self.events.topic_delimiter))
     }
 
-    /// A struct with the name `io.debezium.connector.NAME`.
+    /// Starts building a Connect struct schema named `io.debezium.connector.NAME`, with version 1.
     pub fn connector_struct(&self, name: &str) -> SchemaBuilder {
         SchemaBuilder::structure()
             .name(self.events.schema_names.schema_name(&format!("io.debezium.connector.{name}")))

@@ -11,8 +11,8 @@ use tracing::info;
 use crate::definitions::KafkaSignalConfig;
 use crate::patterns::Patterns;
 
-/// The offset field with the queued tables, which Debezium has too. Debezium stores the last row key as a serialized Java object, so
-/// after a switch of connectors the current table is read again.
+/// The source offset field that lists the tables queued for an incremental snapshot, under the same name as in Debezium. Debezium stores
+/// the last row key as a serialized Java object, so after a switch of connectors the current table is read again.
 const QUEUE: &str = "incremental_snapshot_collections";
 const LAST_KEY: &str = "headwater_incremental_snapshot_key";
 const SIGNAL_POSITION: &str = "headwater_signal_position";
@@ -132,8 +132,8 @@ impl SnapshotQueue {
         self.advance(None, context);
     }
 
-    /// Applies a signal; the caller then discards any chunk that it has not sent. A wrong signal only gives a warning, because it
-    /// would fail every restart of the task again.
+    /// Applies a Debezium signal that starts, stops, pauses or resumes an incremental snapshot; the caller then discards any unsent chunk
+    /// of rows. An invalid signal only causes a warning, because an error would recur at every restart of the task.
     pub fn signal(&mut self, [id, kind, data]: [&str; 3], captured_tables: Vec<String>, context: &Context) {
         let outcome = match kind {
             "execute-snapshot" => {

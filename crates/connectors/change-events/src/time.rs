@@ -1,6 +1,6 @@
 //! Debezium's representations of dates and times. No time zone of the machine is involved.
 //!
-//! The calendar arithmetic is here because PostgreSQL's years, from 4713 BC to 5874897, exceed the range of date libraries.
+//! This module does its own calendar arithmetic, because PostgreSQL's years, from 4713 BC to 5874897, exceed the range of date libraries.
 
 use std::fmt::Write as _;
 

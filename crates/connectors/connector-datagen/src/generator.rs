@@ -18,7 +18,7 @@ pub(crate) enum Generator {
     Float(Range<f64>),
     Double(Range<f64>),
     Counter(Counter),
-    /// A counter's digits between a prefix and a suffix.
+    /// Generates strings that consist of a prefix, a counter's current value and a suffix.
     CounterText(String, Counter, String),
     Text(Pattern),
     /// Generates a random Avro `bytes` value, or with `is_fixed` a `fixed` value, which has no length prefix.
@@ -32,7 +32,7 @@ pub(crate) enum Generator {
     Union(Vec<Generator>),
 }
 
-/// Counts from `initial`, and wraps around to `start` at `restart`.
+/// A generated number sequence that begins at `initial`, advances by `step`, and wraps around to `start` when it reaches `restart`.
 pub(crate) struct Counter {
     pub start: i64,
     pub restart: i64,

@@ -1,4 +1,4 @@
-//! The settings, and the schema that they select.
+//! The datagen connector's settings, and the loading of the Avro schema that they specify: a built-in quickstart, inline text or a file.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use super::*;
 
-/// One poll of a new task, which stops after `iterations`.
+/// Starts a datagen task that is limited to `iterations` records, polls it once, and returns the records. Updates `offsets`.
 async fn generate(
     schema: (&str, &str),
     iterations: usize,

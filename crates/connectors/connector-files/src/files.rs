@@ -9,7 +9,7 @@ use headwater_connector_api::{ConnectError, Context, FilePath, Problem, Result};
 /// A batch ends after this many bytes of input.
 pub(crate) const BATCH_BYTES: u64 = 1 << 20;
 
-/// State that is used only on blocking threads.
+/// Wraps a task's state so that it is accessed only on threads that may block on file I/O.
 pub(crate) struct BlockingState<T>(Arc<Mutex<T>>);
 
 impl<T: Send + 'static> BlockingState<T> {

@@ -5,7 +5,7 @@
 //! - A position is a number of bytes and always follows a complete line or row, so both sources support exactly once.
 //! - Sources never move, change or delete a file. File IO runs on blocking threads.
 //!
-//! This crate does not know converters or brokers.
+//! The file connectors neither serialize records with converters nor connect to brokers; the Connect worker does both.
 
 mod checksum;
 mod directory;

@@ -13,7 +13,7 @@ use crate::checksum;
 use crate::files::{self, BATCH_BYTES, io_error};
 use crate::lines::{Lines, Units};
 
-/// The fields that identify the file in an offset. Kafka's connector ignores them.
+/// The source offset fields that identify the tailed file: its checksum and its inode. Kafka's connector ignores them.
 pub(crate) const CHECKSUM: &str = "checksum";
 pub(crate) const INODE: &str = "inode";
 

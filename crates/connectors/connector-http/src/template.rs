@@ -88,7 +88,7 @@ fn segments(url: &str) -> impl Iterator<Item = &str> {
     url.split(['?', '#']).next().unwrap_or_default().split(['/', '\\'])
 }
 
-/// Headers with variables in their values.
+/// HTTP request headers whose values are templates with variables such as `${key}`.
 pub(crate) struct HeaderTemplates(Vec<(HeaderName, Template)>);
 
 impl HeaderTemplates {

@@ -1,4 +1,4 @@
-//! Dates and times in SQL's notation, and as counts since 1970.
+//! Converts dates and times between SQL text notation and the time elapsed since 1970.
 
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
@@ -34,7 +34,8 @@ fn with_era(day: DateTime, time: &str) -> String {
     format!("{year:04}-{:02}-{:02}{time}{era}", day.month(), day.day())
 }
 
-/// `13:00:00.123456`. MySQL's times may also be negative, or longer than a day. No database here stores nanoseconds.
+/// Formats a time as `13:00:00.123456`. MySQL's times may be negative or exceed a day. Nanoseconds are dropped, because no supported
+/// database stores them.
 pub(crate) fn time_text(nanos: Nanos) -> String {
     let sign = if nanos < 0 { "-" } else { "" };
     let (seconds, micros) = ((nanos.abs() / SECOND) as u64, (nanos.abs() % SECOND / MICROSECOND) as u32);
@@ -47,7 +48,7 @@ pub(crate) fn time_text(nanos: Nanos) -> String {
 
 /// Parses a date, or a date and a time. An offset from UTC is applied if there is one.
 pub(crate) fn parse_timestamp(text: &str) -> Option<Nanos> {
-    // ISO 8601 has a year 0, so its year -43 is 44 BC.
+    // Convert a negative ISO 8601 year to BC notation. ISO 8601 has a year 0, so its year -43 is 44 BC.
     if let Some((year, rest)) = text.strip_prefix('-').and_then(|text| text.split_once('-')) {
         return parse_timestamp(&format!("{:04}-{rest} BC", u32::from(year.parse::<u16>().ok()?) + 1));
     }

@@ -9,7 +9,7 @@
 //!   record is alone, so only that record is skipped or dead-lettered.
 //! - Throttling and outages are retried, and never make a record bad.
 //!
-//! This crate does not know credentials or TLS: `headwater-aws` does.
+//! AWS credentials and TLS are handled by `headwater-aws`, not by this crate.
 
 mod function;
 mod settings;

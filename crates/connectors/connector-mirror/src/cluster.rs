@@ -1,4 +1,4 @@
-//! The two clusters of a mirror.
+//! Distinguishes a mirror's source and target clusters, and names the cluster in client errors.
 
 use headwater_client::Error;
 use headwater_connect_data::{ConnectError, ErrorKind, choices};

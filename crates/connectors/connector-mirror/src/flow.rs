@@ -15,7 +15,7 @@ use crate::msk;
 use crate::naming::Naming;
 use crate::settings::FlowConfig;
 
-/// The longest wait of a poll.
+/// How long a mirror task's poll waits at most.
 pub(crate) const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The time limit of each request of a validation.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(4);
@@ -108,7 +108,8 @@ impl Flow {
         self.client(cluster, "admin")?.admin().build().map_err(|error| cluster.error(error))
     }
 
-    /// A client setting's value; if it names a file, the path that the worker allows.
+    /// If a client setting names a file, checks that the Connect worker permits access to it and returns the resolved path. Other values
+    /// are returned unchanged.
     fn allowed_file(&self, name: &str, value: &str) -> Result<String> {
         let allowed = |path: &str| Ok(self.context.allowed_path(path)?.to_string_lossy().into_owned());
         let text = value.trim();

@@ -1,4 +1,5 @@
-//! MirrorMaker 2's records: big-endian integers, and strings with a 16-bit length.
+//! Encodes and decodes MirrorMaker 2's offset sync, checkpoint and heartbeat records, which use big-endian integers and strings with a
+//! 16-bit length.
 
 use headwater_client::shared::ConsumerRecord;
 use headwater_client::{PartitionIndex, Record, TopicPartition};

@@ -49,7 +49,8 @@ impl Connector for MirrorHeartbeat {
         Flow::check(flow(properties, context), &[Cluster::Target]).await
     }
 
-    /// As in Kafka, `enabled` does not apply: heartbeats are also written for a direction that mirrors nothing.
+    /// Returns one task configuration if a heartbeat interval is set. As in Kafka, the replication flow's `enabled` setting is ignored,
+    /// so even a flow that mirrors nothing emits heartbeats.
     async fn task_configs(&self, properties: &Properties, _: usize, _: &Context) -> Result<Vec<Properties>> {
         let interval = HeartbeatConfig::declaration().parse(properties)?.interval;
         Ok(Vec::from_iter(interval.map(|_| Properties::new())))

@@ -3,7 +3,8 @@
 use crate::settings::{FlowConfig, Policy};
 
 pub(crate) const HEARTBEATS_TOPIC: &str = "heartbeats";
-/// The topics of Headwater's services. A copy under the same name would overwrite the state of the target's own services.
+/// The name prefix of the internal topics of Headwater's services. They are not mirrored under unchanged names, which would overwrite the
+/// state of the target cluster's own services.
 const SERVICE_TOPIC_PREFIX: &str = "_headwater-";
 
 #[derive(Clone, Debug)]

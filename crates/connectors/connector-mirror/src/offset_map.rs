@@ -7,12 +7,12 @@
 /// The maximum number of mirrored offset ranges kept for a partition.
 const MAX_RUNS: usize = 1024;
 
-/// Records with consecutive offsets in both clusters.
+/// A range of mirrored records whose offsets are consecutive in both the source and the target cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Run {
     /// The source offset of the run's first record.
     pub upstream: i64,
-    /// The target offset of the run's first record.
+    /// The target cluster offset of the first record in this range of consecutively mirrored records.
     pub downstream: i64,
     pub length: i64,
 }

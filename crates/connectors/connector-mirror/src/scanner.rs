@@ -17,7 +17,7 @@ use crate::flow::Flow;
 const POLL_TIMEOUT: Duration = Duration::from_millis(20);
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The checksums of a record. They are comparable only within one process.
+/// A record's offset and timestamp, with hashes of its key and content. The hashes are comparable only within one process.
 #[derive(Clone, Copy)]
 pub(crate) struct Digest {
     pub offset: i64,
@@ -89,7 +89,7 @@ impl Scanner {
         Ok(first)
     }
 
-    /// Ends the fetches of the last scan.
+    /// Unassigns the consumer's partitions, so that it stops fetching for the last scan.
     pub(crate) async fn stop(&mut self) -> Result<()> {
         self.consumer.assign(Vec::new()).await.map_err(|error| self.cluster.error(error))
     }

@@ -1,4 +1,4 @@
-//! The settings of the three connectors, with MirrorMaker 2's names and defaults.
+//! The settings of the mirror source, checkpoint and heartbeat connectors, with MirrorMaker 2's names and defaults.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Java's trust stores and key stores. The driver reads only PEM files, so it gets temporary copies.
+//! Supports Java trust stores and key stores by converting them to temporary PEM files, the only format that the MongoDB driver reads.
 
 use std::io::{self, Write as _};
 

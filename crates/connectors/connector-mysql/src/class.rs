@@ -1,4 +1,4 @@
-//! The connector's two classes.
+//! The MySQL and MariaDB connector classes, which share one change data capture implementation.
 
 /// The change data capture connector for one MySQL or MariaDB server, with a single task. The variant selects only names and defaults;
 /// both work with either server.

@@ -1,4 +1,4 @@
-//! What the worker calls: validation, the start of the task, and changes of offsets.
+//! The connector API that the Connect worker calls: validating the configuration, starting the task, and altering source offsets.
 
 use headwater_change_events::partition;
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};

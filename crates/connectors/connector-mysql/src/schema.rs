@@ -1,4 +1,4 @@
-//! The definitions of tables and columns. Everything here is pure.
+//! The data types that describe MySQL tables and columns. This module performs no I/O.
 
 use std::fmt;
 use std::sync::Arc;
@@ -71,7 +71,7 @@ impl Definition {
     }
 }
 
-/// Column names are not case-sensitive.
+/// Compares two column names ignoring case, as MySQL does.
 pub fn is_same_name(left: &str, right: &str) -> bool {
     left.chars().flat_map(char::to_lowercase).eq(right.chars().flat_map(char::to_lowercase))
 }

@@ -1,4 +1,4 @@
-//! Queries: what kind of server it is, the position of its log, and its catalog.
+//! Queries a MySQL or MariaDB server for its type and settings, its binlog position, and its table catalog.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -72,7 +72,7 @@ impl Connection {
         Ok(tables)
     }
 
-    /// The statement that creates the table as it is now, and its definition.
+    /// Runs `SHOW CREATE TABLE`, and returns the statement and the table definition parsed from it.
     pub async fn definition(&mut self, id: &TableId) -> Result<(String, Arc<Definition>)> {
         let [_, sql] = self.row(&format!("SHOW CREATE TABLE {}", id.quoted())).await?;
         let definition = match Statement::parse(&sql, Session::default()) {

@@ -110,7 +110,7 @@ impl Snapshot {
     }
 }
 
-/// The query for one table.
+/// The snapshot's SELECT statement for one table, with its sort column and estimated row count.
 struct Scan {
     index: usize,
     table: Table,

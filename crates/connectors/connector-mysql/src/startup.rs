@@ -178,8 +178,8 @@ async fn begin_transaction(
         connection.run(BEGIN).await?;
         connection.snapshot_position().await?
     } else {
-        // Without a lock, the position is read before the snapshot begins, so the stream repeats changes in between instead of losing
-        // them.
+        // Read the binlog position before the snapshot transaction begins. If no table lock is held, changes made in between are then
+        // streamed a second time instead of being lost.
         let position = connection.position(server).await?;
         connection.run(BEGIN).await?;
         position

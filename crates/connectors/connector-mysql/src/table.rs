@@ -38,7 +38,8 @@ struct Field {
     column: usize,
     kind: Kind,
     mapper: Option<Mapper>,
-    /// The value emitted for NULL and for a zero date. It is not null for a required date field.
+    /// The value that change events carry when the column is NULL or a MySQL zero date: null, except that a required column gets its
+    /// default or, for dates, the epoch.
     absent: Value,
 }
 
@@ -118,7 +119,7 @@ impl Table {
         Ok(Struct::from_values(projection.schema.clone(), values))
     }
 
-    /// Appends the event, and the tombstone of a delete.
+    /// Appends the change event for a row change to `records`. A delete event is followed by a tombstone, if tombstones are enabled.
     pub fn push_event(
         &self,
         events: &Events,

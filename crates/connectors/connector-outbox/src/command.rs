@@ -1,4 +1,5 @@
-//! What `headwater outbox` adds to the connector.
+//! Support for the `headwater outbox` command: settings for running the outbox connector without a Connect cluster, and the DDL of the
+//! outbox table.
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::{Connector as _, Context, FileAccess};

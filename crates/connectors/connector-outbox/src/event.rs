@@ -12,7 +12,7 @@ pub(crate) struct Event {
     /// The number of failed attempts to send the event.
     pub failures: i64,
     pub id: Option<String>,
-    /// The value that chooses the topic.
+    /// The value of the outbox row's routing column, from which the destination topic's name is derived.
     pub route: Option<String>,
     pub key: Option<String>,
     pub payload: Option<Vec<u8>>,

@@ -34,7 +34,7 @@ use table::Outbox;
 pub use command::{command_properties, table_definition};
 pub use table::create_table;
 
-/// The relay's connector class.
+/// The source connector that relays the rows of a database outbox table to Kafka.
 pub struct OutboxSource;
 
 #[async_trait]

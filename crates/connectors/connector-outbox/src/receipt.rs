@@ -44,7 +44,8 @@ impl Receipt {
         Fields::new().with("outbox", "sent")
     }
 
-    /// Encodes the receipt as a source offset, such as `{"rows":"1..500,503..503","digest":"…"}`.
+    /// Encodes the sequence ranges and the digest of the relayed outbox rows as a source offset, such as
+    /// `{"rows":"1..500,503..503","digest":"…"}`.
     pub(crate) fn to_offset(&self) -> Fields {
         let runs = self.sequences.chunk_by(|left, right| left.checked_add(1) == Some(*right));
         let ranges: Vec<String> = runs.map(|run| format!("{}..{}", run[0], run[run.len() - 1])).collect();

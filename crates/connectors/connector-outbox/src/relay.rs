@@ -1,4 +1,4 @@
-//! A running relay.
+//! The task that polls the outbox table and relays its rows to Kafka.
 
 use std::time::Duration;
 
@@ -100,7 +100,8 @@ impl Relay {
         Ok(())
     }
 
-    /// Rows that have failed before get a batch of their own, so that they do not abort the transactions of other rows.
+    /// Reads the next batch of outbox rows. Rows that are due for a retry get a separate batch, so that another failure does not abort
+    /// the transaction for new rows.
     async fn next_events(&mut self) -> Result<Vec<Event>> {
         if self.next_retry <= Instant::now() {
             let due = self.outbox.next(&mut self.connection, Selection::Due, self.limit).await?;

@@ -71,7 +71,7 @@ pub fn create_table(name: &TableName, dialect: Dialect) -> String {
     )
 }
 
-/// Which of the unsent rows are read.
+/// Selects which unsent outbox rows a query reads: those that have never failed, or failed ones that are due for a retry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Selection {
     /// Outbox rows that have not failed.

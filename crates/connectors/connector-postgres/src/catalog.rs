@@ -62,7 +62,7 @@ pub struct TableEntry {
 }
 
 impl TableEntry {
-    /// The table, then its ancestors.
+    /// Iterates over this table's id, followed by the ids of its ancestor tables.
     pub fn lineage(&self) -> impl DoubleEndedIterator<Item = &TableId> {
         std::iter::once(&self.id).chain(&self.ancestors)
     }
@@ -123,7 +123,7 @@ impl Catalog {
         Self { connection, types: HashMap::new() }
     }
 
-    /// All users' tables, sorted by name.
+    /// Queries the database's tables, excluding system tables, sorted by name.
     pub async fn tables(&mut self) -> Result<Vec<TableEntry>> {
         let sql = "SELECT c.oid, nspname, c.relname, greatest(c.reltuples, 0)::int8, c.relfilenode,
               c.relkind = 'r' AND NOT c.relhassubclass AND amname = 'heap' AND has_table_privilege(c.oid, 'SELECT'),

@@ -76,7 +76,8 @@ impl Incremental {
         Ok(())
     }
 
-    /// Discards the unsent chunk, and returns the captured tables.
+    /// Prepares the incremental snapshot for a new signal: discards the chunk of rows that has not been sent, and returns the names of
+    /// the captured tables.
     async fn prepare_signal(&mut self, session: &mut Session) -> Result<Vec<String>> {
         self.current = None;
         self.chunk = None;

@@ -1,4 +1,5 @@
-//! What a user should know about a database before its changes are captured. Nothing here changes it.
+//! Read-only checks of a PostgreSQL database that find tables and settings which would make change capture fail or produce unexpected
+//! events.
 
 use std::collections::BTreeMap;
 

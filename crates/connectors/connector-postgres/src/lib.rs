@@ -1,8 +1,9 @@
 //! PostgreSQL change data capture, as `io.debezium.connector.postgresql.PostgresConnector`: a snapshot, then logical replication.
 //!
-//! `wire` speaks the protocol, `types` and `table` turn text into values, and `events` puts them into the envelope of `change-events`. `startup`
-//! decides from the stored `offset` and the slot what a `task` does: a `snapshot`, a `stream`, or one after the other. `setup` creates or
-//! repairs the `publication`, and `coverage` checks that it delivers each captured table.
+//! Modules: `wire` implements PostgreSQL's protocol, `types` and `table` convert column text to values, and `events` builds Debezium
+//! change events with the `change-events` crate. `startup` decides from the stored `offset` and the replication slot whether the `task`
+//! runs a `snapshot`, a `stream`, or both in turn. `setup` creates or repairs the `publication`, and `coverage` checks that it publishes
+//! each captured table.
 //!
 //! Invariants
 //! - The slot is confirmed only up to an offset that is stored in Kafka. So a slot that is ahead of the offset means lost changes.

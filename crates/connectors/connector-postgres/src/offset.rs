@@ -26,7 +26,7 @@ pub enum Offset {
 pub struct SnapshotCursor {
     /// A hash of the list of tables in the snapshot. If the list changes, the snapshot cannot resume from this position.
     pub tables: String,
-    /// The index of the first table that is incomplete.
+    /// The index of the first table that the snapshot has not finished reading.
     pub table: usize,
     /// The table's `relfilenode`, and the `ctid` of its last row that was sent.
     pub row: Option<(u32, RowAddress)>,

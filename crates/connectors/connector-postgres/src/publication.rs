@@ -1,6 +1,7 @@
 //! Reads a PostgreSQL publication from the system catalog, and determines whether and how it publishes each table's changes.
 //!
-//! The view `pg_publication_tables` is not used: it locks the tables, so a long migration would stall the stream.
+//! This module avoids the view `pg_publication_tables`, which locks the tables, so that a long schema migration cannot stall change
+//! streaming.
 
 use std::collections::BTreeMap;
 
@@ -171,7 +172,7 @@ pub async fn published_part(
     let mut definition = catalog.define(id.clone()).await?;
     let mut rows = Vec::new();
     if settings.streams() && catalog.connection.major_version() >= 15 {
-        // A row filter does not apply if the table's schema is published too.
+        // Query the publication's row filter and omitted columns, unless it also publishes the table's schema, lifting the filter.
         let sql = format!(
             "SELECT pg_get_expr(prqual, prrelid), attname
              FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid JOIN pg_class c ON c.oid = prrelid

@@ -32,7 +32,7 @@ pub enum SetupPhase {
 
 pub struct Plan {
     statements: Vec<String>,
-    /// The publication as it will be after the planned statements.
+    /// The PostgreSQL publication as it will be after the planned setup statements have run.
     pub publication: Publication,
 }
 

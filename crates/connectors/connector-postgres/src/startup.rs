@@ -1,4 +1,5 @@
-//! Decides from the stored offset and the slot how a task starts. It stops where it would otherwise skip changes.
+//! Decides from the stored source offset and the replication slot whether a task starts with a snapshot or resumes streaming. The task
+//! fails if starting would skip changes.
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Context;
@@ -117,8 +118,8 @@ fn check_usable(settings: &Settings, slot: &Slot) -> Result<()> {
     Ok(())
 }
 
-/// Returns where the slot's stream starts. With a snapshot, the connection is then in a transaction that sees exactly what
-/// committed before that. The server first waits for all running transactions that have written.
+/// Creates the logical replication slot, and returns the LSN at which its stream starts. With `with_snapshot`, the connection is left in
+/// a transaction that sees exactly what committed before that LSN. The server first waits for all running transactions that have written.
 pub async fn create_slot(
     connection: &mut Connection,
     settings: &Settings,

@@ -1,4 +1,4 @@
-//! The running connector: a snapshot if one is needed, then the stream.
+//! The PostgreSQL source task: takes a snapshot if one is needed, and then streams changes through logical replication.
 
 use std::mem;
 use std::sync::Arc;

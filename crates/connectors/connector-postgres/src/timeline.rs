@@ -11,7 +11,7 @@ const TIMELINE: &str = "headwater_timeline";
 /// id.
 const TIMELINE_START: &str = "headwater_timeline_start";
 
-/// A server's timeline and its ancestors.
+/// A PostgreSQL server's system id, its current WAL timeline, and the earlier timelines from which that one branched.
 #[derive(Debug, Default)]
 pub struct Timeline {
     system_id: String,

@@ -1,4 +1,4 @@
-//! The commands that write a record.
+//! Converts a sink record to the Redis commands that write or delete its key.
 
 use std::borrow::Cow;
 

@@ -1,6 +1,7 @@
 //! A sink that writes records to Redis as strings, hashes, JSON or stream entries, with the class name and settings of Redis's own connector.
 //!
-//! `settings` reads the settings, `commands` turns a record into commands, and `task` sends those of one `put` as one pipeline.
+//! The `settings` module parses the configuration, `commands` converts a record to Redis commands, and `task` sends all commands of one
+//! `put` call in one pipeline.
 //!
 //! Invariants
 //! - Records are durable after Redis, and `redis.wait.replicas` replicas, have acknowledged every command.

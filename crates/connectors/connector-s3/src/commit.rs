@@ -108,7 +108,8 @@ impl CommitLog {
         Ok(starts)
     }
 
-    /// The start offsets of at most `limit` commits, newest first, up to and including the first one before `bound`.
+    /// Lists the start offsets of the sink's commits in the bucket, newest first. Stops after `limit` commits, or after the first one
+    /// that starts below offset `bound`.
     pub async fn list_until(&self, bucket: &Bucket, bound: i64, limit: usize) -> Result<Vec<i64>> {
         let mut starts = Vec::new();
         let mut token = None;

@@ -1,4 +1,4 @@
-//! The settings of Confluent's connector, and a few of ours.
+//! The Salesforce source connector's settings: those of Confluent's connector, and a few that only Headwater has.
 
 use std::sync::Arc;
 use std::time::Duration;

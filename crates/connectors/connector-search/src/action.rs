@@ -1,4 +1,4 @@
-//! A record as an action of the bulk API.
+//! Converts a sink record to an action for the search server's bulk API.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ pub(crate) struct Version {
 }
 
 pub(crate) struct Action {
-    /// The record's index in its `put`.
+    /// The index of the originating record among those passed to the sink's `put` call.
     pub record: usize,
     pub operation: Operation,
     pub index: Arc<str>,
@@ -74,7 +74,8 @@ fn is_versioned(settings: &Settings, topic: &str) -> bool {
     settings.id_source(topic) == IdSource::Key && !settings.is_upsert && settings.data_stream.is_none()
 }
 
-/// Whether a record is a tombstone that needs no action.
+/// Whether a record is a tombstone that the sink skips: null values are ignored, or they mean deletion but the key identifies no
+/// document.
 pub(crate) fn is_skipped(settings: &Settings, record: &Record) -> bool {
     let names_document = settings.id_source(&record.topic) == IdSource::Key && !record.key.value.is_null();
     record.is_tombstone()

@@ -1,4 +1,4 @@
-//! Values as JSON documents, and schemas as the mappings that fit those documents.
+//! Converts record values to JSON documents, and Connect schemas to the matching search index mappings.
 
 use headwater_connect_data::java::{date_of, decimal_text};
 use headwater_connect_data::json::{self, Members, write_string};

@@ -61,7 +61,8 @@ impl Epoch {
 #[derive(Default)]
 pub(crate) struct Indexes {
     topics: HashMap<String, TopicInfo>,
-    /// The cached targets, keyed by the consumed topic and the topic after transforms. The flag shows whether a document was seen.
+    /// The cached target index or data stream for each pair of consumed topic and topic after transforms. The flag is set once a document
+    /// for it was seen.
     targets: HashMap<(Arc<str>, Arc<str>), (Target, bool)>,
 }
 

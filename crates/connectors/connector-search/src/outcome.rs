@@ -1,4 +1,5 @@
-//! What a bulk response means for a request and for each of its actions.
+//! Interprets the search server's response to a bulk request: the outcome of the request as a whole, and of each document operation in
+//! it.
 
 use headwater_connect_data::ConnectError;
 use headwater_http_client::{Response, StatusCode, is_retriable};
@@ -22,14 +23,15 @@ const MALFORMED_TYPES: [&str; 12] = [
     "strict_dynamic_mapping_exception",
     "x_content_parse_exception",
 ];
-/// The starts of reasons with which an `illegal_argument_exception` refuses every document of an index.
+/// The message prefixes of an `illegal_argument_exception` that affects every document sent to an index, rather than one invalid
+/// document.
 const INDEX_REASONS: [&str; 3] =
     ["no write index is defined", "pipeline with id", "only write ops with an op_type of create"];
 
-/// The result of one action.
+/// The result of one document operation in an Elasticsearch or OpenSearch bulk request.
 pub(crate) enum Outcome {
     Done,
-    /// The document exists, or has this or a later version.
+    /// The search server rejected the write with a version conflict: the document already exists, or has the same or a later version.
     Conflict {
         why: String,
         stored_version: Option<i64>,

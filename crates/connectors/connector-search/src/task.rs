@@ -16,10 +16,11 @@ use crate::indexes::Indexes;
 use crate::outcome::{Outcome, is_refused, outcome};
 use crate::settings::Settings;
 
-/// The work that remains after a bulk request.
+/// What the sink must do after a bulk request: nothing, handle the rejection of the whole request, or resend some of its documents.
 enum Remainder<'a> {
     Nothing,
-    /// The server refuses the request as a whole, because of its size or of one action.
+    /// The server rejected the whole bulk request, because of its size or of one document operation in it. A request with several
+    /// operations is split and retried.
     Refused(ConnectError),
     /// An index's document version epoch was raised, so the records from this position in the batch must be resent with new versions.
     NewEpoch(usize),
@@ -155,8 +156,8 @@ impl Task {
                     let first = failed[0].record;
                     put.acknowledge(first);
                     self.context.set_retrying(Some(error.clone()));
-                    // The `put` may end early only if the failed actions are the last ones; otherwise successful actions after them
-                    // would be repeated.
+                    // Let `put` return early only if the failed bulk operations are the last ones. Otherwise the successful operations
+                    // after them would be repeated when the worker redelivers the remaining records.
                     let is_suffix = actions[actions.len() - failed.len()].record == first;
                     let retries = &mut self.remaining_retries;
                     let is_repeated = if is_suffix {

@@ -1,4 +1,4 @@
-//! The table of connectors. A new connector is a row here.
+//! The list of built-in connector plugins. To add a connector, add an entry to `CONNECTORS`.
 //!
 //! The binary passes this list of connectors to the Connect worker, so that editing a connector does not recompile the worker crate.
 
@@ -7,7 +7,7 @@ use headwater_connector_api::Plugin;
 /// All connectors of this build.
 #[rustfmt::skip]
 pub static CONNECTORS: &[Plugin] = &[
-    // Files.
+    // Connectors that read and write local files.
     Plugin::Source(&headwater_connector_files::FileStreamSource),
     Plugin::Sink(&headwater_connector_files::FileStreamSink),
     Plugin::Source(&headwater_connector_files::DirectorySource),
@@ -15,17 +15,17 @@ pub static CONNECTORS: &[Plugin] = &[
     // PostgreSQL change capture.
     Plugin::Source(&headwater_connector_postgres::PostgresConnector),
 
-    // SQL databases and the outbox relay.
+    // JDBC connectors for SQL databases, and the source connector for transactional outbox tables.
     Plugin::Sink(&headwater_connector_jdbc::JdbcSink),
     Plugin::Sink(&headwater_connector_jdbc::DebeziumJdbcSink),
     Plugin::Source(&headwater_connector_jdbc::JdbcSource),
     Plugin::Source(&headwater_connector_outbox::OutboxSource),
 
-    // MySQL and MariaDB change capture.
+    // The change data capture connectors for MySQL and MariaDB.
     Plugin::Source(&headwater_connector_mysql::BinlogConnector::MySql),
     Plugin::Source(&headwater_connector_mysql::BinlogConnector::MariaDb),
 
-    // MongoDB.
+    // The source and sink connectors for MongoDB.
     #[cfg(feature = "mongodb")]
     Plugin::Source(&headwater_connector_mongodb::DebeziumSource),
     #[cfg(feature = "mongodb")]
@@ -47,21 +47,21 @@ pub static CONNECTORS: &[Plugin] = &[
     Plugin::Sink(&headwater_connector_http::HttpSink),
     Plugin::Source(&headwater_connector_http::HttpSource),
 
-    // Lambda.
+    // The sink connector that invokes AWS Lambda functions.
     #[cfg(feature = "aws")]
     Plugin::Sink(&headwater_connector_lambda::LambdaSink),
 
-    // Redis.
+    // The sink connector for Redis.
     Plugin::Sink(&headwater_connector_redis::RedisSink),
 
-    // Mirroring.
+    // The source, checkpoint and heartbeat connectors for mirroring between clusters.
     Plugin::Source(&headwater_connector_mirror::MirrorSource),
     Plugin::Source(&headwater_connector_mirror::MirrorCheckpoint),
     Plugin::Source(&headwater_connector_mirror::MirrorHeartbeat),
 
-    // Salesforce.
+    // The Salesforce source connector.
     Plugin::Source(&headwater_connector_salesforce::SalesforceSource),
 
-    // Sample data.
+    // The connector that generates sample data.
     Plugin::Source(&headwater_connector_datagen::DatagenSource),
 ];

@@ -53,7 +53,7 @@ impl fmt::Display for TableName {
 /// The data type of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ColumnType {
-    /// True or false.
+    /// A boolean column, including MySQL's `BIT(1)`.
     Boolean,
     /// An integer column, with the width of the signed integer that holds its values: 8, 16, 32 or 64 bits.
     Integer(u8),
@@ -75,7 +75,7 @@ pub enum ColumnType {
     Instant,
     /// A JSON document.
     Json,
-    /// An array of PostgreSQL.
+    /// A column of a PostgreSQL array type.
     Array,
     /// Any other type, read and written in the server's text notation.
     Other,
@@ -88,9 +88,9 @@ pub struct Column {
     pub name: String,
     /// The column's type.
     pub column_type: ColumnType,
-    /// Whether it may be NULL. Always true in the result of a query.
+    /// Whether the column may be NULL. Always true for a column of a query result.
     pub is_nullable: bool,
-    /// Whether the database computes it from other columns, so that it cannot be written.
+    /// Whether this is a generated column, which the database computes from other columns and which cannot be written.
     pub is_generated: bool,
 }
 

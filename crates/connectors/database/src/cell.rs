@@ -1,11 +1,11 @@
-//! Values as the drivers exchange them.
+//! The database-independent representation of SQL statement parameters and query result values.
 
 use std::borrow::Cow;
 
 /// The cells of one row.
 pub type Row = Vec<Cell>;
 
-/// A parameter, or a value of a result.
+/// One SQL value, used as a statement parameter or as a column value in a query result.
 ///
 /// Cells hold decimals, dates and times as text in SQL notation, which the database parses according to the column type. In query
 /// results, PostgreSQL and MySQL also return numbers as text.

@@ -78,7 +78,7 @@ impl Dialect {
         }
     }
 
-    /// A literal that means the same under every server setting for escapes.
+    /// Formats a value as a SQL literal whose meaning does not depend on the server's settings for backslash escapes.
     #[must_use]
     pub fn literal(self, cell: &Cell) -> String {
         match (cell, self) {

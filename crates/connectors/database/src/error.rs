@@ -1,4 +1,4 @@
-//! Errors of the three drivers, classified by what the caller should do.
+//! Errors of the PostgreSQL, MySQL and SQLite drivers, classified by whether the caller should retry, skip the row or stop.
 
 use std::{fmt, io};
 
@@ -24,7 +24,7 @@ pub enum ErrorKind {
 pub struct Error(ConnectError);
 
 impl Error {
-    /// An error of this kind.
+    /// Creates a database error. `kind` determines whether Connect treats it as retriable, as a bad record, or as fatal.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
         Self(match kind {
             ErrorKind::Outage => ConnectError::retriable(message),

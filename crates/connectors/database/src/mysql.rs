@@ -1,4 +1,4 @@
-//! Statements on MySQL and MariaDB, and the driver's own connection for the binary log.
+//! Runs SQL statements on MySQL and MariaDB, and exposes the underlying `mysql_async` connection for reading the binary log.
 
 use std::path::Path;
 

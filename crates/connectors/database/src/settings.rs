@@ -103,7 +103,7 @@ impl Default for ServerSettings {
 }
 
 impl ServerSettings {
-    /// The first success of `connect` among the addresses, or the last error.
+    /// Tries `connect` on each configured database address in turn, with a timeout. Returns the first connection, or the last error.
     pub(crate) async fn try_addresses<'a, T, F>(&'a self, connect: impl Fn(&'a Address) -> F) -> Result<T>
     where
         F: Future<Output = Result<T>>,
@@ -126,7 +126,7 @@ impl ServerSettings {
 pub struct Address {
     /// A name, or an IP address without brackets.
     pub host: String,
-    /// The port.
+    /// The database server's TCP port.
     pub port: u16,
 }
 
@@ -199,7 +199,7 @@ impl TlsSettings {
 /// PostgreSQL's `sslmode` and MySQL's `sslMode`, from the weakest up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TlsMode {
-    /// No TLS.
+    /// Connects to the database without TLS (`sslmode=disable`).
     Disable,
     /// TLS if the server offers it.
     #[default]

@@ -101,7 +101,8 @@ where
         .map_err(|error| Error::fatal(format!("SQLite's thread failed: {error}")).with_source(error))??)
 }
 
-/// Keeps a configured query within its database: `ATTACH`, `VACUUM INTO` and some pragmas name other files.
+/// The SQLite authorizer, which confines a configured query to its database. It denies `ATTACH`, `VACUUM INTO` and most pragmas, because
+/// they can access other files.
 fn authorize(context: AuthContext<'_>) -> Authorization {
     match context.action {
         AuthAction::Pragma {

@@ -43,7 +43,7 @@ impl TestDatabase {
         Self { url: url.to_owned(), dialect: database.dialect(), connection }
     }
 
-    /// Runs statements.
+    /// Executes SQL statements on the test database, and panics if they fail.
     pub async fn run(&mut self, sql: &str) {
         self.connection.run(sql).await.unwrap_or_else(|error| panic!("{:?}: {sql}: {error}", self.dialect));
     }

@@ -130,7 +130,7 @@ fn address(text: &str, default_port: u16) -> Result<Address> {
 #[derive(Default)]
 struct TlsFlags {
     mode: Option<TlsMode>,
-    /// `ssl` of PostgreSQL's driver.
+    /// The legacy boolean URL parameter `ssl` of PostgreSQL's JDBC driver. It applies only if `sslmode` is not set.
     ssl: Option<bool>,
     /// The URL parameters `useSSL` and `requireSSL` of MySQL's JDBC driver.
     use_ssl: Option<bool>,

@@ -1,4 +1,4 @@
-//! The requests to a bucket. Keys include the store's prefix.
+//! Sends the tiered storage requests to one S3 bucket. The object keys passed to this module already include the configured key prefix.
 
 use std::ops::Range;
 use std::sync::Once;
@@ -18,7 +18,7 @@ type Result<T> = std::result::Result<T, StoreError>;
 
 pub(crate) struct Bucket {
     pub(crate) client: AmazonS3,
-    /// Signs ListMultipartUploads, which `object_store` lacks.
+    /// The AWS client for signed ListMultipartUploads requests, which the `object_store` crate does not support.
     pub(crate) aws: Aws,
     pub(crate) url: String,
     pub(crate) attributes: Attributes,
@@ -69,12 +69,13 @@ impl Bucket {
     pub(crate) async fn complete_upload(&self, key: &str, upload: String, tags: Vec<String>) -> Result<()> {
         let (path, parts) = (path(key)?, tags.into_iter().map(|content_id| PartId { content_id }).collect());
         let Err(error) = self.client.complete_multipart(&path, &upload, parts).await else { return Ok(()) };
-        // An attempt may have succeeded: its response was lost, or `object_store` took "SlowDown" or "InternalError" in the topic's name
-        // for an error. If the object is that of an earlier upload, the broker's comparison decides.
+        // Succeed if the object exists: the response may have been lost, or `object_store` mistook "SlowDown" or "InternalError" in the
+        // topic name for an error. The broker's read-back check catches a wrong object from an earlier upload.
         self.client.head(&path).await.map(drop).map_err(|_| failed(error))
     }
 
-    /// Fails only in an outage. A permanent refusal would otherwise block all retries of a copy, and the deletion of its objects.
+    /// Aborts the incomplete multipart uploads of `key`. Only a retriable error is returned. A permanent one is logged once, because it
+    /// would otherwise block all retries of the segment's upload, and the deletion of its objects.
     pub(crate) async fn abort_uploads(&self, key: &str) -> Result<()> {
         match self.abort_listed(&path(key)?).await {
             Err(error) if error.is_retriable() => return Err(StoreError::Failed(error.message().to_owned())),
@@ -90,7 +91,8 @@ impl Bucket {
         Ok(())
     }
 
-    /// One page of 1,000 uploads is enough, because each attempt aborts the earlier ones.
+    /// Lists and aborts the incomplete multipart uploads of `path`. One page of 1,000 is enough, because each upload attempt aborts the
+    /// earlier ones.
     async fn abort_listed(&self, path: &Path) -> headwater_connect_data::Result<()> {
         let mut url = format!("{}?uploads=&prefix=", self.url);
         push_encoded(&mut url, path.as_ref());
@@ -101,7 +103,7 @@ impl Bucket {
         }
         for upload in document.split("<Upload>").skip(1) {
             let id = element(upload, "UploadId").to_owned();
-            // A server could take a request with an empty id for the deletion of the object.
+            // Skip other objects' uploads, and empty upload ids: a server could treat an abort without an id as deleting the object.
             if id.is_empty() || element(upload, "Key").rsplit('/').next() != path.filename() {
                 continue;
             }

@@ -66,7 +66,7 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
         ));
     }
     let aws = connect(settings).or_else(|error| {
-        // Only Amazon's endpoints need a region. Other servers accept this one by default.
+        // Retry with the region `us-east-1`, which S3-compatible servers accept. Amazon's own endpoints need an explicit region.
         let mut settings = settings.clone();
         settings.entry(SERVICE.region_setting.to_owned()).or_insert_with(|| "us-east-1".to_owned());
         connect(&settings).and_then(|aws| if is_amazon(&aws) { Err(error) } else { Ok(aws) })

@@ -5,7 +5,7 @@
 //! - Only `NoSuchKey` means that an object does not exist. A missing bucket, or a proxy's 404, is a failure.
 //! - Uploads have no checksum by default, because the broker reads each object back.
 //!
-//! This crate does not know segments. The caller applies the time limits.
+//! This crate stores opaque objects and has no knowledge of log segments. Its caller applies the request timeouts.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod bucket;
@@ -30,7 +30,8 @@ use worker::Worker;
 const MAX_THREADS: usize = 4;
 
 pub struct S3Store {
-    /// Each thread has its own connections, so that a response body is read and copied on one thread.
+    /// The threads that run S3 requests, each with its own S3 client and connections, so that a response body is read and copied on one
+    /// thread.
     workers: Vec<(Worker, Arc<Bucket>)>,
     next: AtomicUsize,
     prefix: String,
@@ -50,7 +51,7 @@ impl S3Store {
     pub fn new(runtime: &Runtime, settings: &BTreeMap<String, String>, prefix: &str) -> Result<Self, String> {
         let mut workers = Vec::new();
         for _ in 0..runtime.cores().div_ceil(2).clamp(1, MAX_THREADS) {
-            // The messages about regions and credentials are written for Connect.
+            // Replace "worker" in errors about regions and credentials, because the messages are shared with Kafka Connect.
             let bucket =
                 config::open(settings).map_err(|error| error.message().replace("worker", "process"))?;
             let worker = Worker::start(runtime).map_err(|error| format!("cannot start a thread: {error}"))?;

@@ -9,24 +9,24 @@ use headwater_runtime::{Runtime, exempt};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 
-/// The threads for DNS lookups.
+/// The maximum number of blocking threads, which the S3 client needs for DNS lookups.
 const MAX_BLOCKING_THREADS: usize = 4;
 
 pub(crate) struct Worker {
     executor: Handle,
-    /// Dropping it ends the thread.
+    /// A channel sender that stops the S3 request thread when it is dropped.
     _stop: oneshot::Sender<()>,
 }
 
 impl Worker {
     pub(crate) fn start(runtime: &Runtime) -> io::Result<Self> {
-        // A thread of an I/O pool has batch scheduling, so it does not preempt a network thread when it wakes up.
+        // Run the S3 client on an I/O pool thread, whose batch scheduling policy keeps it from preempting network threads.
         let thread = runtime.io_pool("remote-s3", 1, 1)?;
         let executor =
             Builder::new_current_thread().enable_all().max_blocking_threads(MAX_BLOCKING_THREADS).build()?;
         let (stop, stopped) = oneshot::channel();
         let worker = Self { executor: executor.handle().clone(), _stop: stop };
-        // The exemption also covers the tasks that the HTTP client spawns. Tokio catches the panic of each task.
+        // Exempt the whole executor from abort-on-panic, including the HTTP client's tasks. Tokio catches each task's panic.
         thread.submit_now(Box::new(move || drop(exempt(move || executor.block_on(stopped)))));
         Ok(worker)
     }

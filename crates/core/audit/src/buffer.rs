@@ -1,4 +1,4 @@
-//! Events that wait to be written. Repetitions are counted, and so are events beyond the limits.
+//! Buffers audit events until they are written. Repeated events, and events that exceed the rate or queue limits, are only counted.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -22,9 +22,9 @@ const COST: u64 = 1_000;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Totals {
-    /// Events that exceeded a limit, since the start.
+    /// The number of audit events omitted since startup because they exceeded a limit.
     pub omitted: u64,
-    /// Events that are not written yet.
+    /// The number of audit events that are waiting to be written.
     pub queued: usize,
 }
 
@@ -95,7 +95,7 @@ impl Buffer {
         self.partitions[partition].queue.iter().take(MAX_BATCH).cloned().collect()
     }
 
-    /// Removes the first `count` events of the last batch.
+    /// Removes the oldest `count` audit events from a partition's queue, after they have been written.
     pub fn acknowledge(&mut self, partition: usize, count: usize) {
         self.partitions[partition].queue.drain(..count);
     }

@@ -11,7 +11,7 @@ use crate::{Category, Event, Outcome, requests};
 /// The maximum changes listed per request. A change's description can be a hundred times the size of its part of the request.
 const MAX_CHANGES: usize = 10_000;
 
-/// What a request does to one resource.
+/// One audited change in a request: the affected resource and the details of the change.
 pub(crate) struct Change {
     /// Identifies the change's result in the response.
     pub key: String,
@@ -47,7 +47,7 @@ impl FromIterator<Change> for ChangeList {
 pub(crate) struct Results {
     /// The error of the whole request, or 0.
     pub overall: i16,
-    /// The error code of each listed change.
+    /// The response's error code for each audited change in the request, by the change's key.
     by_key: BTreeMap<String, i16>,
     /// The names, taken from the response, of resources that the request identifies only by id.
     pub resources: BTreeMap<String, String>,
@@ -80,7 +80,7 @@ pub(crate) trait Audited: Request {
     }
 }
 
-/// The changes of a request whose response is pending.
+/// The changes that an administrative request asks for, kept for the audit log until its response shows their outcomes.
 pub struct Changes {
     api: ApiKey,
     version: i16,

@@ -10,7 +10,7 @@ const MAX_DETAIL_BYTES: usize = 2_048;
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Category {
-    /// An administrative request.
+    /// The audit category of administrative requests.
     #[default]
     Change,
     /// An operation that the ACLs do not allow.

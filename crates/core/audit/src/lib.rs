@@ -20,5 +20,5 @@ pub use event::{Category, Event, Outcome};
 
 /// The topic of the audit log.
 pub const TOPIC: &str = "__headwater_audit";
-/// The partitions of [`TOPIC`].
+/// The number of partitions of the audit log topic, [`TOPIC`].
 pub const PARTITIONS: usize = 4;

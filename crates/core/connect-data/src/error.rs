@@ -101,7 +101,7 @@ impl fmt::Display for ConnectError {
     }
 }
 
-/// Omits the source, because a driver's error can quote a password.
+/// Prints only the error's kind and message. The underlying cause is omitted, because a database driver's error can contain a password.
 impl fmt::Debug for ConnectError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter

@@ -32,7 +32,8 @@ pub trait Predicate: Send {
     fn test(&self, record: &Record) -> Result<bool>;
 }
 
-/// A class that settings can name. `T` is one of the traits of this module.
+/// A converter, transform or predicate plugin (the trait `T`): the Java class name that selects it, its setting definitions and its
+/// constructor.
 pub struct Plugin<T: ?Sized> {
     /// The Java class name, such as `org.apache.kafka.connect.transforms.Cast$Value`.
     pub class: &'static str,

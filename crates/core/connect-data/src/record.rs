@@ -22,7 +22,7 @@ impl SchemaAndValue {
         Self { schema: None, value: value.into() }
     }
 
-    /// Text with the schema of a required string.
+    /// Creates a string value with a non-optional string schema.
     pub fn string(text: impl Into<Arc<str>>) -> Self {
         Self::new(Schema::string(), Value::String(text.into()))
     }

@@ -249,7 +249,7 @@ impl SchemaBuilder {
         self
     }
 
-    /// Sets the name, or removes it.
+    /// Sets the schema's name, or clears it if `name` is `None`.
     pub fn name_if(mut self, name: Option<&str>) -> Self {
         self.name = name.map(str::to_owned);
         self

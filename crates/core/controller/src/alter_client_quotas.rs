@@ -156,7 +156,7 @@ fn told(entity: &QuotaEntity, result: Result<(), ApiError>) -> EntryData {
     }
 }
 
-/// The quotas that an entity may have.
+/// Validates a quota entity, and returns the names and numeric types of the quotas that can be set on it.
 fn keys_of(
     entity: &QuotaEntity,
     unknown_hosts: &BTreeSet<String>,

@@ -12,7 +12,7 @@ pub enum ApplyError {
     /// The record contradicts the metadata image.
     #[error(transparent)]
     Replay(ReplayError),
-    /// A transaction began twice or ended without having begun.
+    /// A metadata transaction began while another was open, or was ended or aborted when none was open.
     #[error("{0} is out of order")]
     Transaction(&'static str),
 }
@@ -20,8 +20,8 @@ pub enum ApplyError {
 impl Controller {
     /// Applies one record of the log at its offset.
     ///
-    /// Any feature level is accepted, because a later record may lower it. After loading a log, the caller checks
-    /// [`crate::features::unsupported`].
+    /// A metadata record that sets an unsupported feature level is still applied, because a later record may lower the level. After
+    /// loading a log, the caller checks [`crate::features::unsupported`].
     ///
     /// # Errors
     /// If the record contradicts the state. The state is then unchanged, and no further record may be applied.

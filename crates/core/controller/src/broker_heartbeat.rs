@@ -94,8 +94,8 @@ impl Controller {
         {
             self.enter(broker, next, &mut records);
         } else if next == ControlState::Unfenced && !self.sessions.was_heard(broker.id) {
-            // This heartbeat shows that the broker is alive, so remove fenced brokers from its ISRs. They were kept only until a member
-            // was known to be alive.
+            // This heartbeat shows that the broker is alive, so remove fenced brokers from the ISRs that it is in. They had stayed only
+            // because no other ISR member was known to be alive.
             let places = self.in_sync_with_inactive(broker.id);
             self.leader_and_isr_updates(&places, AvailabilityChange::Comes(broker.id), &mut records);
         }

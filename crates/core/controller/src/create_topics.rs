@@ -98,7 +98,8 @@ impl Controller {
         Decision { soft: quota.soft(), ..Decision::atomic(records, response) }
     }
 
-    /// Results in the order of the topics, and the records of those that can be created.
+    /// Validates the topics of a CreateTopics request. Returns their results in request order, and the metadata records that create the
+    /// valid ones.
     fn create_all(
         &self,
         topics: &[&CreatableTopic],

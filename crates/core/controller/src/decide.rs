@@ -56,7 +56,7 @@ use crate::update_features::UpdateFeatures;
 
 /// A decoded and authorized request to the controller, with its result type.
 pub trait Operation: Send + 'static {
-    /// The result, returned once all records of the decision are committed.
+    /// The controller operation's result type. The result is returned once the operation's metadata records are committed.
     type Answer: Send + 'static;
 
     /// Calls the controller method that handles this operation. See [`Controller::decide`].
@@ -134,7 +134,8 @@ operations! {
 }
 
 impl Controller {
-    /// Computes the outcome of an operation. The state does not change until the driver applies the decision.
+    /// Computes an operation's metadata records and result. The controller's state does not change until the caller applies the returned
+    /// decision.
     #[must_use]
     pub fn decide<O: Operation>(&self, context: &Context, operation: &O) -> Decision<O::Answer> {
         operation.decide(self, context)

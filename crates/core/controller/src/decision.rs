@@ -15,14 +15,14 @@ pub struct Context {
     pub now_ms: i64,
     /// The offset that the first record of the decision will get.
     pub next_offset: Offset,
-    /// Fresh random numbers.
+    /// The random seed for this controller operation, newly generated for each one.
     pub random: [u64; 2],
 }
 
 /// The outcome of an operation: records to append, and a result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Decision<A> {
-    /// Records to append.
+    /// The records that the controller must append to the metadata log.
     pub records: Vec<MetadataRecord>,
     /// Whether the records must be one batch. Otherwise any prefix of them is a valid state.
     pub atomic: bool,
@@ -35,7 +35,8 @@ pub struct Decision<A> {
 }
 
 impl<A> Decision<A> {
-    /// A result without records.
+    /// Creates the outcome of a controller operation that only returns a response, without appending metadata records or changing any
+    /// state.
     pub(crate) fn answer(answer: A) -> Self {
         Self { records: Vec::new(), atomic: false, answer, soft: Vec::new(), kraft_version: None }
     }

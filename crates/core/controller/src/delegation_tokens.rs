@@ -62,7 +62,7 @@ pub struct ExpireDelegationToken(pub TokenChange);
 /// Removes expired delegation tokens, and returns how many were removed. More expired tokens may remain.
 #[derive(Clone, Copy, Debug)]
 pub struct RemoveExpiredTokens {
-    /// The current time.
+    /// The current time in milliseconds since 1970, against which the tokens' expiry times are checked.
     pub wall_clock_ms: i64,
 }
 

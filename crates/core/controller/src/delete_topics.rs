@@ -45,7 +45,7 @@ fn invalid(message: &str) -> ApiError {
     ApiError::new(ErrorCode::InvalidRequest, message)
 }
 
-/// Every topic of the request gets the same error, without message.
+/// Builds DeleteTopics results that fail every requested topic with `code` and no error message.
 fn refused(request: &DeleteTopicsRequest, version: i16, code: ErrorCode) -> Vec<DeletableTopicResult> {
     let error = ApiError::of(code);
     if version >= 6 {
@@ -59,7 +59,7 @@ fn refused(request: &DeleteTopicsRequest, version: i16, code: ErrorCode) -> Vec<
     }
 }
 
-/// DeleteTopics, and the version of the request, which decides how it is read.
+/// A DeleteTopics request with its API version, which determines how its fields are interpreted.
 #[derive(Clone, Debug)]
 pub struct DeleteTopics {
     pub request: DeleteTopicsRequest,

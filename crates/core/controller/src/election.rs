@@ -54,7 +54,8 @@ impl Controller {
         if self.unclean_election_enabled(&topic.name) { Election::Unclean } else { Election::Online }
     }
 
-    /// The type of automatic election that is currently allowed. `except` is a broker that is no longer presumed dead.
+    /// The type of automatic leader election allowed for the partition. It is never unclean while an ISR or ELR member other than
+    /// `except` is only presumed dead, and so may return.
     pub(crate) fn allowed_election(
         &self,
         rules: TopicRules,

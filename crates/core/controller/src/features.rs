@@ -32,7 +32,7 @@ pub fn stated() -> impl Iterator<Item = (&'static str, VersionRange)> {
     SUPPORTED.iter().copied().filter(|(_, range)| range.max > 0)
 }
 
-/// The levels of a feature; 0–0 for one that is not known.
+/// The range of levels that this node supports for the named feature; 0–0 for an unknown feature.
 #[must_use]
 pub fn supported(name: &str) -> VersionRange {
     let row = SUPPORTED.iter().find(|(feature, _)| *feature == name);

@@ -55,7 +55,7 @@ impl Controller {
         decision
     }
 
-    /// Fences a broker whose process has exited. The result is whether it was unfenced until now.
+    /// Fences a broker whose process has exited. The result is true if this call fenced it.
     pub(crate) fn fence_dead_broker(
         &self,
         FenceDeadBroker { broker, epoch }: FenceDeadBroker,

@@ -138,7 +138,7 @@ impl Controller {
     }
 }
 
-/// One record for each changed setting.
+/// Builds one `ConfigRecord` for each changed setting of `resource`.
 pub(crate) fn records(
     resource: &ConfigResource,
     altered: impl IntoIterator<Item = (String, Option<String>)>,
@@ -150,7 +150,8 @@ pub(crate) fn records(
     altered.into_iter().map(record).collect()
 }
 
-/// The decision for a request. It has no records if the request only validates or exceeds the record limit.
+/// Builds the outcome of a configuration change: the metadata records to append and a result for each resource. There are no records if
+/// the request only validates or exceeds the record limit.
 pub(crate) fn altered(
     records: Vec<MetadataRecord>,
     results: Results,

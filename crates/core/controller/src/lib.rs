@@ -1,8 +1,9 @@
 //! The controller as a replicated state machine: it generates the records of `__cluster_metadata`.
 //!
-//! [`Controller::decide`] reads the state and returns records, a response and soft (unreplicated) changes; it changes nothing. The
-//! driver appends the records as one batch (or several, if the decision is not atomic), calls [`Controller::apply`] with their offsets,
-//! then [`Controller::apply_soft`], and sends the response once these and all earlier records are committed. A standby only applies.
+//! [`Controller::decide`] reads the state and returns records, a response and soft (unreplicated) changes; it changes nothing. The caller
+//! appends the records as one batch (or several, if the decision is not atomic), calls [`Controller::apply`] with their offsets, then
+//! [`Controller::apply_soft`], and sends the response once these and all earlier records are committed. A standby controller only applies
+//! records.
 //!
 //! Invariants: only `apply` changes replicated state; replaying the log or loading a snapshot reproduces the active controller's state;
 //! a partition's leader, if any, is an active broker from its ISR, except after an unclean election that the topic allows; a new

@@ -10,7 +10,7 @@ use crate::features::{self, UnsupportedFeature};
 use crate::missing::{Waivers, waives};
 use crate::state::Controller;
 
-/// Lowers the unsupported features that the operator has waived. Runs after [`Activate`](crate::Activate).
+/// Lowers features with unsupported levels to 0, if the operator has allowed that. Runs after [`Activate`](crate::Activate).
 #[derive(Clone, Debug)]
 pub struct LowerFeatures(pub Waivers);
 

@@ -24,7 +24,7 @@ use crate::tiered;
 
 const LOWER: &str = "headwater.lower.features";
 
-/// The missing capabilities that the operator accepts.
+/// The unimplemented features that the operator allows the controller to lower to level 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Waivers {
     /// Features that are lowered to 0 if their level is not implemented.
@@ -34,7 +34,7 @@ pub struct Waivers {
 /// A capability that the cluster relies on and this version lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Missing {
-    /// An unsupported feature level.
+    /// The cluster uses a feature level that this release does not support.
     Feature(UnsupportedFeature),
     /// This topic's older records may be in tiered storage.
     TieredTopic(String),
@@ -53,7 +53,8 @@ impl fmt::Display for Missing {
     }
 }
 
-/// The missing capabilities that `image`, or the bootstrap records of an empty log, require and `waivers` do not cover.
+/// Lists what the cluster needs and this node may lack: unsupported feature levels in `image` or `bootstrap` that `waivers` do not cover,
+/// and topics that use tiered storage.
 #[must_use]
 pub fn missing(image: &Image, bootstrap: &[MetadataRecord], waivers: &Waivers) -> Vec<Missing> {
     let mut unsupported = features::unsupported(image);

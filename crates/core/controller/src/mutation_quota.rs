@@ -14,7 +14,7 @@ use crate::error::ApiError;
 use crate::sessions::Soft;
 use crate::state::Controller;
 
-/// The client that requests a mutation.
+/// The user and client id whose controller mutation quota a request is charged to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MutatingClient {
     /// The user's name.
@@ -90,7 +90,8 @@ impl PartitionQuota {
         self.0.as_ref().map_or(0, |it| i32::try_from(it.wait.as_millis()).unwrap_or(i32::MAX))
     }
 
-    /// The change to unreplicated state that stores the updated token bucket.
+    /// Returns the in-memory controller state update that saves the client's token bucket after this request; empty if the client has no
+    /// mutation quota.
     pub(crate) fn soft(self) -> Vec<Soft> {
         let remembered = self.0.map(|it| Soft::PartitionsCounted {
             shared_by: (it.limit.user, it.limit.client_id),

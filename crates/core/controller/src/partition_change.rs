@@ -180,7 +180,7 @@ impl<'a> PartitionChange<'a> {
         (self.rules.min_isr.is_some() && is_last_resort && Some(last) != self.lost).then_some(last)
     }
 
-    /// The leader, and whether the election was unclean.
+    /// Chooses the partition's leader (`NodeId::NONE` if no replica can lead), and returns whether the election was unclean.
     fn elect(&self) -> (NodeId, bool) {
         if self.election == Election::Preferred
             && let Some(preferred) = self.target_replicas.first().filter(|replica| self.can_lead(**replica))

@@ -1,8 +1,9 @@
-//! Random numbers from a seed that the driver hands in, so that a decision is a function of its inputs.
+//! A random number generator that the controller's caller seeds, so that the result of every controller operation depends only on its
+//! inputs.
 
 use headwater_base::Uuid;
 
-/// Two independent splitmix64 sequences.
+/// The controller's seeded random number generator, whose state is two independent splitmix64 sequences.
 #[derive(Clone, Debug)]
 pub(crate) struct Random([u64; 2]);
 
@@ -19,7 +20,7 @@ impl Random {
         Self(seed)
     }
 
-    /// A random id.
+    /// Generates a random UUID from this seeded generator.
     pub(crate) fn uuid(&mut self) -> Uuid {
         let [high, low] = &mut self.0;
         Uuid::from_random(splitmix(high), splitmix(low))

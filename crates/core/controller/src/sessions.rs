@@ -7,7 +7,8 @@ use headwater_base::{NodeId, Offset, PlantedBug, planted};
 use headwater_metadata::Image;
 use headwater_quota::TokenBucket;
 
-/// A change to unreplicated state. Applied by the driver after the decision's records.
+/// A change to the controller's unreplicated, in-memory state, such as broker sessions. The caller applies it after the operation's
+/// metadata records.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Soft {
     /// A broker contacted the controller, which renews its session.
@@ -26,7 +27,7 @@ pub enum Soft {
         /// The id of the broker that is shutting down.
         broker: NodeId,
     },
-    /// A broker's session is over.
+    /// Ends a broker's heartbeat session with the controller.
     Gone {
         /// The id of the broker whose session has ended.
         broker: NodeId,
@@ -40,7 +41,8 @@ pub enum Soft {
         /// The broker epoch.
         epoch: i64,
     },
-    /// A broker that was presumed dead is back, or its session would have expired by now.
+    /// Stops treating a broker that was fenced before its session timeout as presumed dead, because it is back or the timeout has now
+    /// passed.
     PresumptionEnded {
         /// The id of the broker that is no longer presumed dead.
         broker: NodeId,
@@ -68,7 +70,8 @@ struct Liveness {
 const UNHEARD: Liveness =
     Liveness { was_heard: false, metadata_offset: -1, controlled_shutdown_offset: None };
 
-/// Last contact times by broker and epoch, and replay progress by broker.
+/// The controller's broker liveness state: when each broker and epoch last made contact, and how far each broker has replayed the
+/// metadata log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sessions {
     contacts: BTreeMap<(NodeId, i64), i64>,
@@ -122,7 +125,7 @@ impl Sessions {
             Soft::PresumptionEnded { broker } => {
                 self.presumed_dead.remove(broker);
             }
-            // Quota usage is not session state; `MutationQuotas` applies it.
+            // Ignore mutation quota usage here: it does not affect broker sessions, and `MutationQuotas` applies it.
             Soft::PartitionsCounted { .. } => {}
         }
     }

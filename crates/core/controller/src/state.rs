@@ -26,7 +26,8 @@ pub struct Controller {
     pub(crate) planted: PlantedBug,
 }
 
-/// An index entry: broker, topic id and partition index.
+/// A (broker id, topic id, partition index) entry in the controller's per-broker indexes of ISR membership, ELR membership and
+/// leadership.
 pub(crate) type IndexEntry = (NodeId, Uuid, PartitionIndex);
 
 /// The replicated state. Cloning is cheap.
@@ -36,7 +37,7 @@ pub(crate) struct State {
     pub(crate) image: Image,
     /// An index of ISR membership by broker: one entry of broker, topic id and partition for each in-sync replica.
     pub(crate) in_sync: OrdSet<IndexEntry>,
-    /// Every eligible leader replica.
+    /// An index of all eligible leader replicas (ELR), ordered by broker, topic and partition.
     pub(crate) eligible: OrdSet<IndexEntry>,
     /// All partitions, indexed by leader. Leaderless partitions are under [`NodeId::NONE`].
     pub(crate) led: OrdSet<IndexEntry>,

@@ -63,7 +63,8 @@ pub(crate) fn check_change(image: &Image, topic: &ConfigResource, after: &Config
     remote::check_topic_change(&topic.name, before, after).map_err(invalid_config)
 }
 
-/// Without an override, a change of the brokers' default can enable compaction.
+/// Whether a topic is or could become compacted. Without a topic-level `cleanup.policy`, a change of the brokers' default can enable
+/// compaction.
 fn may_compact(configs: &Configs) -> bool {
     configs.get("cleanup.policy").is_none_or(|policy| policy.contains("compact"))
 }

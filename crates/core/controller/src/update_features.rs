@@ -1,8 +1,8 @@
 //! UpdateFeatures, key 57 (KIP-584, KIP-778; `FeatureControlManager`, `KafkaRaftClient.upgradeKRaftVersion`).
 //!
 //! All features of a request change, or none. A level must be supported by this controller, all registered brokers and all other
-//! controllers, so every voter must have registered. `metadata.version` can be downgraded only across levels that changed no record.
-//! The Raft layer owns `kraft.version`: the driver raises it, and a no-op record gives the response an offset to wait for.
+//! controllers, so every voter must have registered. `metadata.version` can be downgraded only across levels that changed no record. The
+//! Raft layer owns `kraft.version`: the quorum task raises it, and a no-op record gives the response an offset to wait for.
 
 use std::collections::BTreeMap;
 

@@ -12,7 +12,7 @@ pub struct Context<'a, C> {
     pub now_ms: i64,
     /// Wall-clock time in milliseconds, for timestamps in records.
     pub wall_ms: i64,
-    /// A fresh random number, for ids.
+    /// A fresh random number from which the coordinator operation can generate ids.
     pub random: u128,
     /// The coordinator's configuration.
     pub config: &'a C,

@@ -12,7 +12,7 @@ use crate::machine::Machine;
 
 /// A decoded and authorized request to a coordinator.
 pub trait Operation<M: Machine>: Send + 'static {
-    /// The response type.
+    /// The type of the response that the coordinator returns for this operation.
     type Answer: Send + 'static;
 
     /// The only key (a group id or transactional id) that the operation reads and writes. The response waits until the records for this
@@ -42,7 +42,7 @@ impl<A: Send + 'static> Ticket<A> {
         Self { number, answer: PhantomData }
     }
 
-    /// Addresses a response to this request.
+    /// Pairs a response with the number of the pending request that it completes.
     #[must_use]
     pub fn reply(self, answer: A) -> Reply {
         Reply { ticket: self.number, answer: Box::new(answer) }
@@ -78,7 +78,7 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// Extracts the response. `A` must be the response type of the ticket's operation.
+    /// Extracts the response. Panics unless `A` is the response type of the operation that this reply is for.
     #[must_use]
     pub fn into_answer<A: 'static>(self) -> A {
         *self.answer.downcast().expect("a ticket is answered in its own type alone")

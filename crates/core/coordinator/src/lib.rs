@@ -11,8 +11,8 @@
 //! If an append fails, only the batches before it have taken effect: the request fails with [`append_error`], and other pending
 //! requests keep waiting.
 //!
-//! Invariants: replaying the log reproduces the machine, except for soft state; a ticket accepts only its operation's response type; an
-//! effect never starts for records that can still be lost.
+//! Invariants: replaying the log reproduces the coordinator's state, except for its in-memory (soft) part; a pending request accepts only
+//! its operation's response type; a side effect never starts before the records that it depends on are committed.
 //!
 //! Out of scope: log storage, threads, clocks and the concrete coordinators.
 //!

@@ -1,4 +1,4 @@
-//! The state machine that is built from a partition's records.
+//! The interface of a coordinator's state machine, which is rebuilt by replaying one partition of the coordinator's internal topic.
 
 use headwater_base::{Offset, ProducerId};
 use headwater_protocol::{EncodeError, FrameError};
@@ -16,7 +16,8 @@ pub trait Machine: Default + Send + 'static {
     type Soft;
     /// An event for logging and metrics.
     type Event;
-    /// Work outside of the coordinator, which starts once the decision is committed.
+    /// A side effect that the broker performs for the coordinator, such as writing transaction markers. It starts only after the
+    /// operation's records are committed.
     type Effect;
 
     /// Encodes a record's key and value. The value of a tombstone is `None`.

@@ -33,7 +33,7 @@ pub enum FaultKind {
     Read,
     /// `write_at` and `write_vectored_at`. A prefix of the bytes may be written.
     Write,
-    /// `sync_data` and `sync_dir`. A later sync never makes the changes of a failed sync durable.
+    /// The injected fault fails `sync_data` and `sync_dir` calls. A later sync never makes the changes of a failed sync durable.
     Sync,
     /// Calls of `create_dir`, `rename`, `remove_file`, `remove_dir`, `truncate` and `allocate` fail, as does `open` in a mode that may
     /// create the file.
@@ -60,7 +60,7 @@ pub struct Fault {
 pub struct DiskStats {
     /// Calls of `open`.
     pub opens: u64,
-    /// Calls of `read_at`.
+    /// The number of `read_at` calls on this in-memory disk's files.
     pub reads: u64,
     /// Total bytes read.
     pub bytes_read: u64,
@@ -70,7 +70,7 @@ pub struct DiskStats {
     pub bytes_written: u64,
     /// Calls of `sync_data`.
     pub file_syncs: u64,
-    /// Calls of `sync_dir`.
+    /// The number of directory syncs (`sync_dir` calls).
     pub dir_syncs: u64,
     /// The number of calls that modify the disk, including syncs.
     pub changes: u64,

@@ -22,7 +22,7 @@ pub(crate) struct Shape {
     bytes: u64,
     /// The length of a list or map.
     items: u64,
-    /// The size of a list's element or a map's key.
+    /// An upper bound on the size in bytes of one list element or map key, used to estimate a filter's cost.
     element: u64,
     /// The estimated length of a string in the value, used to compute a filter's evaluation cost.
     text: u64,

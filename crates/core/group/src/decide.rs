@@ -78,14 +78,14 @@ pub struct DescribeGroup {
 /// The part of a ConsumerGroupDescribe request for one group.
 #[derive(Clone, Debug)]
 pub struct DescribeConsumerGroup {
-    /// `group.id`.
+    /// The id of the consumer group to describe.
     pub group: String,
 }
 
 /// The part of a DeleteGroups request for one group.
 #[derive(Clone, Debug)]
 pub struct DeleteGroup {
-    /// `group.id`.
+    /// The id of the group to delete.
     pub group: String,
 }
 

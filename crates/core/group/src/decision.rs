@@ -16,7 +16,7 @@ pub type Context<'a> = headwater_coordinator::Context<'a, GroupConfig>;
 /// The outcome of a group operation.
 pub type Decision = headwater_coordinator::Decision<Shard>;
 
-/// A change to state that is not stored in the log.
+/// A change to the group coordinator's in-memory state, such as a timer, that is not written to `__consumer_offsets`.
 #[derive(Clone, Debug)]
 pub enum Soft {
     /// Replaces the in-memory state of a classic group.

@@ -8,9 +8,9 @@ use std::sync::Arc;
 pub enum EventKind {
     /// A rebalance begins.
     Rebalance,
-    /// A generation has begun: its members are known.
+    /// The join phase of a rebalance has completed, so the group has a new generation with a known set of members.
     Generation,
-    /// A generation has its assignment.
+    /// The group became stable: the assignment for its current generation is complete.
     Stable,
     /// The coordinator evicted a member.
     Evicted,
@@ -131,7 +131,7 @@ impl fmt::Display for Eviction {
     }
 }
 
-/// An event, reported after its records are appended.
+/// A group or offset change to report in logs and metrics, once the operation's records are appended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// A change of a group's state or membership.
@@ -159,7 +159,7 @@ pub struct GroupEvent {
 }
 
 impl GroupEvent {
-    /// An event other than an eviction.
+    /// Creates a group event that has no member eviction details.
     pub(crate) fn new(kind: EventKind, group: &Arc<str>, generation: i32, reason: impl Into<String>) -> Self {
         Self { kind, group: Arc::clone(group), generation, eviction: None, reason: reason.into() }
     }

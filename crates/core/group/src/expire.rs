@@ -55,7 +55,7 @@ impl Shard {
             return Decision { records, soft, ..Decision::default() };
         }
         let mut decision = self.expire_offsets(context);
-        // Retry offsets of deleted topics that were skipped because of an open transaction.
+        // Schedule another cleanup of deleted topics' offsets, in case an open transaction made an earlier cleanup skip some.
         decision.soft.push(next(TimerKey::DeletedTopics, 0));
         decision
     }

@@ -6,8 +6,8 @@
 //! operations are in `decide.rs`; `headwater_coordinator` describes how they are executed. The module `state` has the data of every
 //! group type, and the module of each protocol has its request handlers.
 //!
-//! A request that has to wait (for other members to join, or for the leader's assignment) is stored as a ticket and completed by a
-//! later decision.
+//! For a request that must wait (for other members to join, or for the leader's assignment), the group stores a handle, called a ticket.
+//! A later operation uses it to send the response.
 //!
 //! Invariants: a generation has one leader, which is a member; only members of a generation get its responses; an instance id belongs
 //! to one member; a partition of a consumer group has one owner, and is not reassigned until that member has revoked it or is gone;
@@ -19,7 +19,7 @@
 //! Out of scope: log storage, connections, clocks and authorization. The caller supplies monotonic time for timers and wall-clock time
 //! for records.
 //!
-//! Records of unknown types are skipped and stay in the log.
+//! The group coordinator skips `__consumer_offsets` records of unknown types, and leaves them in the log.
 //!
 //! Semantics come from `GroupMetadataManager`, `ClassicGroup`, `ConsumerGroup` and `OffsetMetadataManager` of Apache Kafka 4.4.0.
 

@@ -1,4 +1,5 @@
-//! The shard's implementation of `Machine`, which the coordinator driver calls.
+//! Implements the `Machine` trait for the group coordinator's state, so that the coordinator runtime can encode, decode and apply its
+//! `__consumer_offsets` records.
 
 use std::sync::Arc;
 

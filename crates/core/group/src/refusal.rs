@@ -1,4 +1,4 @@
-//! Rejected requests of consumer groups and streams groups.
+//! The error code and message with which the coordinator rejects a request for a consumer group or streams group.
 
 use headwater_base::ErrorCode;
 

@@ -144,7 +144,7 @@ impl Timers {
         heard.map(|heard| heard.waited_ms(now_ms))
     }
 
-    /// The next deadline.
+    /// Returns the deadline and key of the group timer that expires first.
     pub(crate) fn first(&self) -> Option<&(i64, TimerKey)> {
         self.by_time.first()
     }

@@ -64,7 +64,7 @@ pub fn is_export(text: &str) -> bool {
 /// Reads exported records. A console download can begin with the newest record, so its records are buffered until the input ends.
 #[derive(Default)]
 pub(crate) struct Export {
-    /// The buffered records with their original offsets.
+    /// The records buffered until the input ends, each with its original offset for sorting.
     held: Vec<(i64, Record)>,
     held_bytes: usize,
 }

@@ -1,4 +1,4 @@
-//! The options of an import.
+//! The options for importing a file's records into a topic, such as the input format and the source of the record keys.
 
 use headwater_schema::{DecimalSeparator, RecordCodec, RecordError, SchemaId};
 

@@ -1,4 +1,5 @@
-//! From bytes to lines: UTF-8, or UTF-16 with a byte order mark. Lines end with LF or CRLF, or with CR if the first one does.
+//! Decodes UTF-8 input, or UTF-16 with a byte order mark, and splits it into lines. Lines end with LF or CRLF, or with a lone CR if the
+//! first line does.
 
 use encoding_rs::{Decoder, DecoderResult, UTF_8};
 
@@ -8,7 +9,7 @@ use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 enum State {
     Open,
     Ended,
-    /// The text stops before bytes that cannot be decoded.
+    /// Decoding stopped at bytes that are invalid in the input's encoding, so only the text before them is available.
     Malformed,
 }
 

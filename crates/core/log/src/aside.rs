@@ -24,7 +24,7 @@ const CHUNK: u64 = 1 << 20;
 /// A file with data that was removed from the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetAside {
-    /// The path, relative to the log directory.
+    /// The path of the file that holds the data removed from the log, relative to the log directory.
     pub file: String,
     /// Why the data was removed from the log.
     pub kind: AsideKind,
@@ -43,7 +43,8 @@ impl SetAside {
     }
 }
 
-/// The parts of a set-aside file's name: kind, first offset, and time in milliseconds.
+/// The parts of the name of a file that preserves data removed from a log: the kind of data, its first offset, and the time in
+/// milliseconds.
 type Label = (AsideKind, Offset, i64);
 
 /// Finds an unused file name. Two recoveries may run within one millisecond.
@@ -58,7 +59,7 @@ fn free_name(disk: &dyn Disk, dir: &str, (kind, offset, now_ms): Label) -> io::R
     }
 }
 
-/// Renames a whole log file to a set-aside file. The caller syncs the directory.
+/// Renames a log file so that it is kept on disk but is no longer part of the log. The caller must sync the directory.
 pub(crate) fn keep_file(
     disk: &dyn Disk,
     (dir, path): (&str, &str),

@@ -139,7 +139,7 @@ pub enum ReadError {
         /// The offset after the log's last record.
         log_end_offset: Offset,
     },
-    /// A storage error.
+    /// The read failed because of an error in the log's storage.
     #[error(transparent)]
     Log(#[from] LogError),
 }

@@ -1,4 +1,4 @@
-//! Locks that are held during disk operations.
+//! Locking for mutexes that are held during disk I/O, in a way that also works with the simulated disk.
 
 use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
 

@@ -27,7 +27,7 @@ pub enum FileKind {
     Log,
     /// Offset index.
     Index,
-    /// Time index.
+    /// A segment's time index file (`.timeindex`).
     TimeIndex,
     /// Index of aborted transactions.
     TransactionIndex,

@@ -12,7 +12,7 @@ use crate::base64;
 pub struct Jwt<'a> {
     /// The JOSE header, which describes the signature.
     pub header: Map<String, Value>,
-    /// The text that the signature covers.
+    /// The token's encoded `header.claims` part, which the signature covers.
     pub signed: &'a str,
     pub signature: Vec<u8>,
     claims: &'a str,

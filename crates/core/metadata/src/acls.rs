@@ -19,7 +19,7 @@ type OfPattern = Arc<Vec<(Uuid, Arc<AclBinding>)>>;
 /// The ACLs of one resource type and pattern type, by pattern name.
 type ByName = OrdMap<String, OfPattern>;
 
-/// All ACLs.
+/// All ACLs of the metadata image, indexed by id and by resource pattern.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AclsImage {
     by_id: OrdMap<Uuid, Arc<AclBinding>>,

@@ -21,11 +21,11 @@ impl ResourceType {
     pub const BROKER_LOGGER: ResourceType = ResourceType(8);
     /// A subscription to client metrics.
     pub const CLIENT_METRICS: ResourceType = ResourceType(16);
-    /// A group.
+    /// The configuration resource type for a group's settings.
     pub const GROUP: ResourceType = ResourceType(32);
 }
 
-/// A resource that can have configuration.
+/// The type and name of a resource that has dynamic configuration, such as a topic or a broker.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConfigResource {
     pub kind: ResourceType,

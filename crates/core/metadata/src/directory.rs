@@ -2,11 +2,11 @@
 
 use headwater_base::Uuid;
 
-/// The replica predates directory ids.
+/// The reserved directory id of a replica that was created before log directories had ids.
 pub const MIGRATING: Uuid = Uuid(0);
 /// The replica has no log directory yet: the broker chooses one and reports it to the controller.
 pub const UNASSIGNED: Uuid = Uuid(1);
-/// The broker's directory that held the replica is gone.
+/// The reserved directory id of a replica whose log directory is no longer available on its broker.
 pub const LOST: Uuid = Uuid(2);
 
 /// True for the first hundred ids, none of which names a real directory.

@@ -12,7 +12,7 @@ pub enum ReplayError {
     /// A record names a topic id that does not exist.
     #[error("{record}: no topic has the id {topic_id}")]
     NoSuchTopic {
-        /// Type of the record.
+        /// The type name of the metadata record that refers to the unknown topic id.
         record: &'static str,
         /// The unknown topic id.
         topic_id: Uuid,
@@ -49,7 +49,7 @@ pub enum ReplayError {
     Field {
         /// Type of the record.
         record: &'static str,
-        /// Name of the field.
+        /// The name of the metadata record field that has an invalid value.
         field: &'static str,
         /// The field's invalid value.
         value: i64,
@@ -59,7 +59,7 @@ pub enum ReplayError {
     NoSuchBroker {
         /// Type of the record.
         record: &'static str,
-        /// The broker id.
+        /// The id of the broker that the metadata record names but that is not registered.
         broker: NodeId,
     },
     /// A record names another broker epoch than the registered one.

@@ -14,7 +14,7 @@ use crate::error::ReplayError;
 use crate::image::{Image, Provenance};
 use crate::records::MetadataRecord;
 
-/// An image to publish.
+/// A new metadata image that is ready to be published, with the previous image and the changes between them.
 #[derive(Clone, Debug)]
 pub struct Loaded {
     /// The metadata image before the newly loaded records were applied.
@@ -25,7 +25,7 @@ pub struct Loaded {
     pub changes: Changes,
 }
 
-/// A batch of the log, without its records.
+/// The offsets, leader epoch and append time of one batch in the metadata log.
 #[derive(Clone, Copy, Debug)]
 pub struct Batch {
     /// The offset of the batch's first record.

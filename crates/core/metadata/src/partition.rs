@@ -32,7 +32,7 @@ impl LeaderRecoveryState {
         }
     }
 
-    /// The state with this code.
+    /// Converts a wire code to a leader recovery state; `None` for an unknown code.
     #[must_use]
     pub const fn from_code(code: i8) -> Option<Self> {
         match code {

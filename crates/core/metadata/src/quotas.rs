@@ -1,4 +1,4 @@
-//! Client quotas, kept as they were written.
+//! The client quotas in the metadata image, by entity and quota name, with the values from the metadata records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Delegation tokens, kept as they were written.
+//! The delegation tokens in the metadata image, each stored as its original `DelegationTokenRecord`.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ impl TokensImage {
         self.tokens.values()
     }
 
-    /// True without tokens.
+    /// Whether there are no delegation tokens.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.tokens.is_empty()

@@ -12,7 +12,7 @@ use crate::records::{
     ClearElrRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord, RemoveTopicRecord, TopicRecord,
 };
 
-/// One topic.
+/// A topic in the cluster metadata: its name, id and partitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicImage {
     pub name: Arc<str>,
@@ -22,7 +22,7 @@ pub struct TopicImage {
 }
 
 impl TopicImage {
-    /// A partition.
+    /// Looks up the metadata of the topic's partition with this index.
     #[must_use]
     pub fn partition(&self, index: PartitionIndex) -> Option<&Arc<Partition>> {
         self.partitions.get(&index)
@@ -40,7 +40,7 @@ impl TopicImage {
     }
 }
 
-/// All topics.
+/// All topics of the metadata image, indexed by topic id and by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TopicsImage {
     by_id: OrdMap<Uuid, Arc<TopicImage>>,
@@ -88,7 +88,7 @@ impl TopicsImage {
         self.by_id.len()
     }
 
-    /// True without topics.
+    /// Whether the metadata image has no topics.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.by_id.is_empty()

@@ -12,7 +12,7 @@ impl MetadataVersion {
     pub const FEATURE: &'static str = "metadata.version";
     /// 3.3-IV3, the oldest level whose records can be read.
     pub const OLDEST_READABLE: MetadataVersion = MetadataVersion(7);
-    /// 4.0-IV0, the oldest level that a node serves.
+    /// 4.0-IV0, the oldest `metadata.version` that a node supports.
     pub const OLDEST: MetadataVersion = MetadataVersion(22);
     /// 4.3-IV0, the level of a new cluster. Kafka 4.3 and earlier releases of Headwater can still run it.
     pub const DEFAULT: MetadataVersion = MetadataVersion(30);
@@ -47,7 +47,7 @@ impl MetadataVersion {
         })
     }
 
-    /// Whether there are records for SCRAM credentials.
+    /// Whether this `metadata.version` supports SCRAM credential records.
     #[must_use]
     pub const fn has_scram_credentials(self) -> bool {
         self.0 >= 11

@@ -6,7 +6,8 @@
 //!
 //! Invariant: a client that honours its throttle times achieves its quota, whatever its request sizes.
 //!
-//! Out of scope: connections, responses, quota storage and authorization. The caller supplies the time.
+//! This crate only computes quota usage and throttle times. The caller handles connections, responses, quota storage and authorization,
+//! and supplies the current time.
 
 mod limits;
 mod rate;

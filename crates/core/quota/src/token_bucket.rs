@@ -31,7 +31,7 @@ impl TokenBucket {
         self.tokens -= count;
     }
 
-    /// The time until the balance is no longer negative.
+    /// The throttle time: how long the bucket needs to refill from a negative token balance to zero.
     pub fn debt(&mut self, windows: Windows, limit: f64, now_ms: i64) -> Duration {
         self.refill(windows, limit, now_ms);
         let wait_ms = (-self.tokens / limit * 1e3).clamp(0.0, f64::from(i32::MAX));

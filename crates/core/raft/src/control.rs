@@ -1,4 +1,4 @@
-//! Control records of the metadata log: what the quorum itself writes between the application's records.
+//! The control records that Raft writes to the metadata log between metadata records, such as leader changes and voter sets.
 //!
 //! A control record's key holds its type, and its value is a separately versioned message. [`LeaderChangeMessage`] is written in version
 //! 0 under both `kraft.version` 0 and 1, as in Apache Kafka 4.3.
@@ -26,11 +26,11 @@ pub(crate) const MAX_RECORDS_BYTES: usize = 8 * crate::MAX_BATCH_BYTES;
 /// A control record of the metadata log or of a checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ControlRecord {
-    /// An epoch begins.
+    /// The control record that a newly elected Raft leader writes at the start of its epoch.
     LeaderChange {
         /// The leader of the epoch.
         leader_id: NodeId,
-        /// All voters.
+        /// The node ids of all voters when the leader was elected, whether or not they voted for it.
         voters: Vec<NodeId>,
         /// The voters that voted for the leader.
         granting_voters: Vec<NodeId>,
@@ -40,7 +40,7 @@ pub enum ControlRecord {
         /// The timestamp of the last log record that the snapshot covers, in milliseconds.
         last_contained_log_timestamp_ms: i64,
     },
-    /// A checkpoint ends.
+    /// The last record of a metadata snapshot.
     SnapshotFooter,
     /// The finalized `kraft.version` from this record's offset on.
     KRaftVersion(i16),

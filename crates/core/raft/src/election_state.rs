@@ -53,7 +53,7 @@ impl ElectionState {
             // Write an empty cluster id, as Kafka does.
             text.push_str("\"clusterId\":\"\",");
         }
-        // Writing into a String cannot fail.
+        // Ignore the result of `write!`, because writing to a `String` cannot fail.
         let _ = write!(text, "\"leaderId\":{leader},\"leaderEpoch\":{},\"votedId\":{voted}", self.epoch);
         match version {
             KRaftVersion::V0 => {

@@ -1,9 +1,9 @@
 //! KRaft as a state machine without I/O: the quorum that owns the metadata log (KIP-595, 630, 853, 996).
 //!
-//! Every node has one [`Raft`], whether it is a voter or an observer. [`Raft::step`] takes an [`Event`]; the driver executes the
-//! resulting [`Action`]s in order and reports back. The machine accesses its log through [`RaftLog`], and uses Kafka's [`messages`].
-//! The crate also has the disk formats: `quorum-state` ([`election_state`]), control records ([`control`]), checkpoint files
-//! ([`snapshot`]) and the files of a newly formatted directory ([`format`]).
+//! Every node, voter or observer, has one [`Raft`] state machine. [`Raft::step`] takes an [`Event`] and produces [`Action`]s, the I/O
+//! that the caller must perform in order and report back. The state machine accesses its log through [`RaftLog`], and uses Kafka's
+//! [`messages`]. The crate also has the disk formats: `quorum-state` ([`election_state`]), control records ([`control`]), checkpoint
+//! files ([`snapshot`]) and the files of a newly formatted directory ([`format`]).
 //!
 //! # Invariants
 //! - The epoch never decreases. It has at most one leader, and a restarted leader does not resume it.

@@ -1,4 +1,4 @@
-//! The Raft machine's interface to the metadata log.
+//! The interface through which the Raft state machine accesses the metadata log.
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_replica::LogEnd;

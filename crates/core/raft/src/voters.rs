@@ -17,7 +17,7 @@ pub struct ReplicaKey {
 }
 
 impl ReplicaKey {
-    /// A replica whose directory is known.
+    /// Creates the identity of a Raft replica from its node id and a known directory id.
     #[must_use]
     pub const fn new(node_id: NodeId, directory_id: Uuid) -> Self {
         Self { node_id, directory_id }

@@ -14,10 +14,10 @@ const WAITS_PER_TIMEOUT: i64 = 6;
 /// The fetch wait in milliseconds while a corrupt log range is being refetched in several parts.
 const REPAIR_WAIT_MS: i32 = 50;
 
-/// The outcome of a fetch.
+/// Classifies a follower's completed fetch as empty, a log repair or anything else, for choosing the next fetch's wait time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Round {
-    /// The leader reported no change.
+    /// The leader's Fetch response had no records or other partition changes.
     Empty,
     /// The fetch retrieved batches to repair a corrupt range of the local log.
     Repair,

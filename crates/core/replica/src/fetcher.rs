@@ -144,7 +144,8 @@ impl Fetcher {
         self.pause_all(now_ms);
     }
 
-    /// Chooses the action for one partition of a Fetch response.
+    /// Decides how the follower handles one partition of a Fetch response: append, truncate, look up the leader's offsets, or suspend
+    /// fetching.
     pub fn step(
         &mut self,
         id: &TopicIdPartition,

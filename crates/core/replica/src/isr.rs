@@ -26,7 +26,7 @@ pub fn deferring_isr(log_start_offset: Offset) -> Offset {
 /// An ISR change to send to the controller in AlterPartition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
-    /// Identifies the proposal, so that responses to older ones are ignored.
+    /// Identifies this proposed ISR change, so that AlterPartition responses to older proposals are ignored.
     pub number: u64,
     /// The new ISR, with each member's broker epoch, or −1 if that is unknown.
     pub isr: BTreeMap<NodeId, i64>,
@@ -46,14 +46,14 @@ pub enum AlterPartitionResult {
         /// The committed ISR.
         isr: BTreeSet<NodeId>,
     },
-    /// An error from the controller or the connection.
+    /// The AlterPartition request failed with this error code, from the controller or from the connection to it.
     Refused(ErrorCode),
 }
 
 /// The leader's next action after an AlterPartition response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The ISR proposal needs no further action.
+    /// The leader needs to do nothing more about the ISR change that it sent in AlterPartition.
     Settled,
     /// Wait for a metadata update with the partition's state.
     AwaitMetadata,

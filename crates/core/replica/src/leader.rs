@@ -83,7 +83,7 @@ pub struct Leader {
     /// The offset below which the leader's own copy counts for the high watermark; in disk mode, the synced offset.
     pub(crate) held: Offset,
     pub(crate) high_watermark: Offset,
-    /// `replica.lag.time.max.ms`.
+    /// How long a follower may lag before it is removed from the ISR (`replica.lag.time.max.ms`).
     pub(crate) max_lag_ms: i64,
     /// `min.insync.replicas`.
     pub(crate) min_insync: usize,

@@ -19,7 +19,7 @@ use headwater_base::{LeaderEpoch, Offset, PlantedBug, planted};
 
 use crate::LogEnd;
 
-/// A follower's log.
+/// The end of a follower's log (end offset, last epoch and high watermark), and whether its topic is compacted.
 #[derive(Clone, Copy, Debug)]
 pub struct Tail {
     /// The follower's log end offset and last epoch.
@@ -45,14 +45,15 @@ pub struct Evidence {
     pub high_watermark: Offset,
 }
 
-/// The conclusion about a follower's log from a fetch response.
+/// What a Fetch response shows about a follower's log: it is a prefix of the leader's, it needs another check, or it must be truncated
+/// and fetched again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Proof {
     /// The follower's log is a prefix of the leader's, for the rest of this leader epoch.
     Proven,
     /// The logs may still diverge: fetch the follower's last offset to check that the leader has it.
     Probe,
-    /// Truncate to the high watermark and fetch from there.
+    /// The follower must truncate its log to the high watermark and fetch again from there.
     Refetch,
 }
 

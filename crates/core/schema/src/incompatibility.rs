@@ -103,7 +103,7 @@ impl Findings {
     }
 }
 
-/// The corresponding parts of the two schemas in a comparison.
+/// Two corresponding items in a compatibility check: one from the reader's schema and one from the writer's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Pair<T> {
     pub reader: T,

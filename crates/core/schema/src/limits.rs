@@ -71,7 +71,7 @@ impl Budget {
         Ok(())
     }
 
-    /// Spends the steps for comparing or copying `bytes` of text.
+    /// Deducts the cost of comparing or copying `bytes` bytes of text from the work budget, and fails if the budget is exhausted.
     pub fn spend_on_text(&mut self, bytes: usize) -> Result<(), Exhausted> {
         self.spend(1 + bytes / 32)
     }

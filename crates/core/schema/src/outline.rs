@@ -47,7 +47,8 @@ impl Outliner {
         Outline { fields: self.fields, example: example.to_string() }
     }
 
-    /// Expands a type, unless it contains itself or a limit is reached.
+    /// Calls `walk` to list a schema type's fields and build its example value. Returns `None` instead if the type is recursive here, or
+    /// the depth or step limit is reached.
     pub fn expand(&mut self, type_id: usize, walk: impl FnOnce(&mut Self) -> Option<Value>) -> Option<Value> {
         self.steps += 1;
         if self.open.contains(&type_id) || self.open.len() >= MAX_DEPTH || self.steps > MAX_STEPS {

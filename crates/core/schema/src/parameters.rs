@@ -28,7 +28,7 @@ impl SchemaType {
 pub enum Policy {
     #[default]
     Strict,
-    /// Optional properties may be added and removed whatever the content model.
+    /// Adding or removing an optional JSON Schema property is compatible, whether or not the schema allows additional properties.
     Lenient,
 }
 

@@ -44,7 +44,7 @@ enum Case {
     Upper,
 }
 
-/// The compiled patterns of the rule syntax.
+/// The regular expressions that parse the syntax of principal mapping rules.
 struct Notation {
     /// Splits a list into rules.
     all: Regex,

@@ -86,7 +86,7 @@ impl MergedBatches {
         merged
     }
 
-    /// Merges a batch. One without offsets is ignored.
+    /// Merges a share state batch into the stored offset ranges. A batch with an empty offset range is ignored.
     pub(crate) fn merge(&mut self, batch: StateBatch) {
         let (first, end) = (batch.first_offset.0, batch.last_offset.0.saturating_add(1));
         if first >= end {

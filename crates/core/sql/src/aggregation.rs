@@ -1,4 +1,4 @@
-//! The aggregate functions of one query. Their states are the columns of a row.
+//! Evaluates the aggregate functions of one query. A group's state is stored as a SQL row with one column per function.
 
 use std::sync::Arc;
 
@@ -110,7 +110,7 @@ impl Aggregation {
         Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes })
     }
 
-    /// The position of the first function that cannot aggregate a table.
+    /// The index of the first aggregate function that cannot subtract an old value, and so cannot be used on a table.
     pub fn first_irreversible(&self) -> Option<usize> {
         self.calls.iter().position(|call| !call.aggregator.can_subtract())
     }

@@ -142,7 +142,7 @@ pub enum Listing {
     ConnectorPlugins,
 }
 
-/// An identifier.
+/// A SQL identifier, with its position in the statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name {
     pub text: String,
@@ -173,7 +173,7 @@ pub struct ColumnDefinition {
     pub role: ColumnRole,
 }
 
-/// A SELECT.
+/// The syntax tree of a SELECT query, with all its clauses.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Query {
     pub distinct: bool,
@@ -389,6 +389,6 @@ pub enum Comparison {
     LessOrEqual,
     Greater,
     GreaterOrEqual,
-    /// IS DISTINCT FROM.
+    /// `IS DISTINCT FROM`: an inequality test that treats NULL as an ordinary value.
     Distinct,
 }

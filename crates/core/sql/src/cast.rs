@@ -142,7 +142,7 @@ pub fn fit_decimal(number: BigDecimal, precision: u32, scale: u32) -> Outcome {
     Ok(rounded.into())
 }
 
-/// The smallest decimal type that has a number with all its digits.
+/// The smallest DECIMAL type that can hold `number` without losing digits.
 pub(crate) fn decimal_type(number: &BigDecimal) -> Type {
     let (digits, scale) = (number.digits() as i64, number.fractional_digit_count());
     let whole = if number.is_zero() { 1 } else { (digits - scale).max(0) };

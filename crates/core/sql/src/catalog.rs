@@ -37,7 +37,7 @@ pub struct TopicState {
     pub end_offsets: Vec<i64>,
 }
 
-/// A change of the catalog, with everything that it needs, so that applying it consults neither the registry nor the cluster.
+/// A self-contained change to the SQL catalog. Applying it needs no request to the schema registry or the Kafka cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Command {
     pub version: u32,
@@ -57,7 +57,8 @@ pub enum Change {
     Drop(String),
     CreateType(String, Type),
     DropType(String),
-    /// Terminates a query. Without an id this applies, like `SetPaused`, to all queries but those of SOURCE tables.
+    /// Terminates the persistent query with this id. Without an id, it applies to all queries except those of SOURCE tables, as
+    /// `SetPaused` does.
     Terminate(Option<String>),
     SetPaused(Option<String>, bool),
 }
@@ -71,7 +72,7 @@ impl Command {
         }
     }
 
-    /// The persistent query that the command starts.
+    /// The persistent query that this catalog change starts, if any.
     pub fn query(&self) -> Option<&PersistentQuery> {
         match &self.change {
             Change::Create { query, .. } => query.as_deref(),
@@ -81,7 +82,7 @@ impl Command {
     }
 }
 
-/// The streams, tables, types and queries that the applied commands have created. Cloning shares the entries.
+/// The streams, tables, types and persistent queries that SQL statements have created. Clones share the entries.
 #[derive(Clone, Debug, Default)]
 pub struct Catalog {
     sources: BTreeMap<String, Arc<Source>>,
@@ -148,8 +149,8 @@ impl Catalog {
         })
     }
 
-    /// Applies a command, or refuses it and changes nothing. It checks again what an earlier command can have changed since this one
-    /// was planned, so all servers that apply the same commands agree.
+    /// Applies a planned SQL statement to the catalog, or rejects it without changing anything. It is validated again, because other
+    /// statements may have been applied since it was planned; all servers that apply the same sequence therefore agree.
     pub fn apply(&mut self, command: &Command) -> Result<()> {
         self.check(command)?;
         if let Some(query) = command.query() {

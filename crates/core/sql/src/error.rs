@@ -92,7 +92,7 @@ pub struct ValueError(Box<Details>);
 #[error("{message}")]
 struct Details {
     kind: ValueErrorKind,
-    /// The complete text for the user; the source need not be printed.
+    /// The complete error message for the user. The underlying error need not be printed as well.
     message: String,
     source: Option<Box<dyn std::error::Error + Send + Sync>>,
 }

@@ -7,9 +7,9 @@
 //!   [`Plan::build`] makes a topology for the Streams library; or
 //! - a [`Select`], which a [`Run`] carries out in memory on the records that its caller reads.
 //!
-//! Invariants: applying the same commands gives the same catalog, without a registry or a broker. A stored plan keeps its meaning and
-//! the names of its state. What becomes of a record that cannot be used is the decision of [`Host::unusable`]. Every statement
-//! is handled within the [`limits`] on a stack of 2 MiB.
+//! Invariants: replaying the same catalog changes gives the same catalog, without access to a registry or a broker. A stored query plan
+//! keeps its meaning and the names of its state stores. [`Host::unusable`] decides how to handle a record that cannot be processed. Every
+//! statement is handled within the [`limits`] on a stack of 2 MiB.
 //!
 //! The crate has no access to brokers, HTTP, users or clocks except through [`Topics`] and [`Host`]. `docs/process/sql-reference.md`
 //! describes the language.

@@ -1,7 +1,7 @@
 //! Query plans, each a sequence of steps over rows. Plans are stored, so that a query runs unchanged after a server upgrade.
 //!
-//! A source's row has the columns of [`Source::row_columns`], then the pseudo columns. Each step documents its output row. The key is
-//! passed separately, and the row also has a copy of the key columns.
+//! A row read from a stream or table has the columns of [`Source::row_columns`], followed by the pseudo columns. Each plan step documents
+//! the columns that it outputs. The record key is passed alongside the row, which also has a copy of the key columns.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -15,7 +15,8 @@ use crate::source::{KeyWindow, Source};
 use crate::temporal::DAY_MS;
 use crate::types::Field;
 
-/// The version of stored commands. It increases when a release writes commands that an earlier one could read but would misinterpret.
+/// The format version of stored catalog changes and their query plans. It increases when a release writes some that an earlier release
+/// could parse but would misinterpret.
 pub const PLAN_VERSION: u32 = 1;
 
 /// The plan of a persistent query. `Display` explains it.
@@ -48,7 +49,7 @@ pub(crate) struct Options {
     pub retention_ms: Option<i64>,
 }
 
-/// A source and the steps that follow it.
+/// Part of a query plan: a source stream or table, and the sequence of operations, such as filters and joins, applied to its rows.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Pipeline {
     pub source: Source,
@@ -60,14 +61,15 @@ pub(crate) struct Pipeline {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Step {
     Filter(Expr),
-    /// Appends a column for each table function.
+    /// Expands each row into one row per result of these table functions, such as EXPLODE, appending a column for each function.
     Explode(Vec<Expr>),
-    /// Replaces the key. For a record without a value, `from_key` computes the parts that depend on the old key alone.
+    /// PARTITION BY: computes a new record key from `keys`. For a tombstone, `from_key` computes those key columns that depend only on
+    /// the old key.
     PartitionBy {
         keys: Vec<Expr>,
         from_key: Vec<Option<Expr>>,
     },
-    /// Sends each row to the partition of its key, or of a new one.
+    /// Repartitions the rows by their existing key, or by the new key that the `keys` expressions compute.
     Repartition {
         keys: Option<Vec<Expr>>,
         encoding: KeyEncoding,

@@ -19,7 +19,7 @@ pub type Row = Vec<Value>;
 
 /// A value of a [`Type`]. Cloning never copies more than 24 bytes.
 ///
-/// The order is total: NULL is first, NaN is last among doubles, and decimals compare without regard to their scale.
+/// SQL values have a total sort order: NULL is first, NaN is last among doubles, and decimals compare without regard to their scale.
 #[derive(Clone, Debug, Default)]
 pub enum Value {
     #[default]

@@ -1,7 +1,7 @@
 //! The rules of a Confluent-compatible Schema Registry: subjects, versions, ids, contexts, compatibility settings and modes.
 //!
-//! A [`Registry`] is a replicated machine over the topic `_schemas`. A write operation takes `&self` and returns a [`Decision`]: the
-//! records to append and the response. Only [`Registry::apply`] changes the state.
+//! A [`Registry`] is a state machine that is replicated through the topic `_schemas`. A write operation takes `&self` and returns a
+//! [`Decision`]: the records to append and the response. Only [`Registry::apply`] changes the state.
 //!
 //! **Invariants.** Replaying the log gives the same state, also after compaction. Within a context an id names one schema and is never
 //! assigned twice. Only key types that

@@ -9,7 +9,7 @@ use crate::{
     Subject, VersionSelector,
 };
 
-/// The largest record that a topic with Kafka's default `max.message.bytes` takes, with room for the batch header.
+/// The size limit of a record in the schemas topic: Kafka's default `max.message.bytes`, less room for the batch header.
 const MAX_RECORD_BYTES: usize = 1_048_000;
 
 fn not_permitted(message: String) -> Error {

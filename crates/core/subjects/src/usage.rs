@@ -10,7 +10,8 @@ const FILE_EXTENSIONS: [&str; 4] = ["proto", "avsc", "avro", "json"];
 impl Subject {
     /// The topic of a subject that follows the topic and record name strategy: `orders` for `orders-com.acme.Order`.
     ///
-    /// The record name must have a namespace or begin with a capital, so `common-types` has no topic.
+    /// The part after the last hyphen counts as a record name only if it has a namespace or begins with a capital, so the subject
+    /// `common-types` yields no topic.
     pub fn topic_before_record_name(&self) -> Option<&str> {
         let (topic, record) = self.unqualified().rsplit_once('-')?;
         let is_identifier = |part: &str| {

@@ -94,7 +94,7 @@ impl Catalog {
         self.partitions.iter()
     }
 
-    /// Applies the value of the next record.
+    /// Applies a record value from the remote log metadata topic to the segment catalog. An invalid value is counted and skipped.
     pub fn apply(&mut self, value: &[u8]) {
         let Some((id, event)) = decode(value) else {
             self.invalid_records += 1;

@@ -11,7 +11,8 @@
 //! - A segment is deleted only if no offset from the log start offset on needs it, or if tiering was disabled.
 //! - Offsets without a segment are skipped only if the metadata records their deletion.
 //!
-//! The records are those of Apache Kafka, and the objects (`layout`) those of Aiven's plugin. The crate `remote` does the I/O.
+//! The remote log metadata records use Apache Kafka's format, and the stored objects (`layout`) use the format of Aiven's tiered storage
+//! plugin. The crate `remote` does the I/O.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod catalog;

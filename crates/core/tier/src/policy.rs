@@ -1,4 +1,4 @@
-//! Decides what to copy, what to expire and what to delete.
+//! The tiered storage policies: which local segments to upload, which records have passed retention, and which remote segments to delete.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -35,7 +35,8 @@ pub fn lacks_restart_point(
     !remote_only.is_empty() && !segments.finished().rev().any(is_usable)
 }
 
-/// The log start offset of a replica that has missed a leader's deletions, for example because it was killed before a checkpoint.
+/// Computes a log start offset past the remote segments that a leader has deleted, for a replica that missed those deletions, for example
+/// because it was killed before a checkpoint.
 #[must_use]
 pub fn start_after_deletions(
     segments: &PartitionSegments,
@@ -73,7 +74,7 @@ pub fn start_after_retention(
 /// The inputs from which a leader selects the remote segments to delete.
 pub struct Cleanup<'a> {
     pub log: &'a RemoteLog,
-    /// The log start offset, or `Offset(i64::MAX)` to delete all segments.
+    /// The offset below which remote segments may be deleted: the log start offset, or `Offset(i64::MAX)` to delete all of them.
     pub needed_from: Offset,
     pub leader_epoch: LeaderEpoch,
     /// An unfinished copy that started after this wall-clock time is kept, because its broker may still be writing objects.
@@ -83,14 +84,14 @@ pub struct Cleanup<'a> {
 impl Cleanup<'_> {
     /// Whether the leader deletes a segment.
     ///
-    /// An unfinished copy is deleted only if finished ones cover its offsets. Its COPY_SEGMENT_FINISHED record may be in flight, and
-    /// replicas that see it delete their local segment.
+    /// A segment whose upload has not finished is deleted only if finished segments cover its offsets, because its COPY_SEGMENT_FINISHED
+    /// record may still be in flight, and replicas that see that record delete their local segment.
     #[must_use]
     pub fn deletes(&self, segment: &RemoteSegment, state: SegmentState) -> bool {
         let Range { start, end } = segment.offsets;
         match state {
             SegmentState::DeleteStarted | SegmentState::DeleteFinished => true,
-            // A segment with a later epoch shows that this replica is no longer the leader.
+            // Keep a remote segment with a later leader epoch: it shows that this replica is no longer the leader.
             _ if segment.last_epoch() > self.leader_epoch => false,
             SegmentState::CopyFinished => end <= self.needed_from,
             SegmentState::CopyStarted => {

@@ -47,7 +47,7 @@ pub fn copy_started(segment: &RemoteSegment) -> Vec<u8> {
     })
 }
 
-/// The record value that moves a segment to a later state.
+/// Encodes the `RemoteLogSegmentMetadataUpdateRecord` that moves a remote segment to `state`.
 #[must_use]
 pub fn state_changed(segment: &RemoteSegment, state: SegmentState, broker: NodeId, now_ms: i64) -> Vec<u8> {
     let TopicIdPartition { topic_id: id, partition: PartitionIndex(partition) } = segment.partition;
@@ -108,7 +108,7 @@ pub(crate) fn decode(value: &[u8]) -> Option<(TopicIdPartition, Event)> {
 
 fn decode_segment(record: added::RemoteLogSegmentMetadataRecord) -> Option<RemoteSegment> {
     let added::RemoteLogSegmentIdEntry { topic_id_partition: topic, id } = record.remote_log_segment_id;
-    // The topic name becomes part of object keys and file paths, so it must not contain a separator.
+    // Reject an invalid topic name: it becomes part of object keys and file paths, so it must not contain a path separator.
     let is_valid = topic.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
         && (0..=record.end_offset).contains(&record.start_offset)
         && record.end_offset < i64::MAX - i64::from(u32::MAX);

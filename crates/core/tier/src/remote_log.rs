@@ -18,7 +18,8 @@ pub struct Span {
 }
 
 impl Span {
-    /// The span's share of the segment's size, estimated by offsets, so that overlaps count once.
+    /// Estimates the size in bytes of this offset range of a remote segment, in proportion to its number of offsets, so that overlapping
+    /// segments are not counted twice.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         let count = |offsets: &Range<Offset>| (offsets.end - offsets.start) as u128;
@@ -47,7 +48,7 @@ impl RemoteLog {
         Self { spans }
     }
 
-    /// The spans that end after `offset`.
+    /// Returns the remote log's offset ranges that end after `offset`, each with the remote segment that serves it.
     #[must_use]
     pub fn spans_from(&self, offset: Offset) -> &[Span] {
         &self.spans[self.spans.partition_point(|span| span.offsets.end <= offset)..]
@@ -79,15 +80,15 @@ impl RemoteLog {
         (start < end).then_some(start..end)
     }
 
-    /// The size of the spans that end after `offset`.
+    /// The total size in bytes of the remote log's segment ranges that end after `offset`.
     #[must_use]
     pub fn bytes_from(&self, offset: Offset) -> u64 {
         self.spans_from(offset).iter().map(Span::bytes).sum()
     }
 }
 
-/// The leader epochs that a log lacks before its first known one, newest first. Where unclean elections left several histories in
-/// remote storage, a segment that has a known epoch decides. Without one, the highest epoch that reaches the known offsets is chosen.
+/// Recovers from remote segments the leader epochs that precede the log's first known epoch, newest first. If unclean elections left
+/// divergent segments, prefers one that contains a known epoch, and otherwise the highest epoch that reaches the known offsets.
 #[must_use]
 pub fn earlier_epochs(
     segments: &PartitionSegments,

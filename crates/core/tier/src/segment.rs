@@ -56,8 +56,8 @@ impl RemoteSegment {
         ranges.filter(|(_, offsets)| !offsets.is_empty())
     }
 
-    /// The offset up to which the segment has the records of a log with these leader epochs. Two logs that have the same epoch at an
-    /// offset are equal up to it. After an unclean election, only a prefix of the segment may match, or nothing.
+    /// The offset up to which this remote segment matches a local log with the leader `epochs`; `None` if no part does. Two logs with the
+    /// same epoch at an offset are identical up to it. After an unclean election, only a prefix may match.
     pub(crate) fn common_end(&self, epochs: &[EpochEntry], log_end: Offset) -> Option<Offset> {
         self.epoch_ranges().rev().find_map(|(epoch, remote)| {
             let at = epochs.binary_search_by_key(&epoch, |entry| entry.epoch).ok()?;

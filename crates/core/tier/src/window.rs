@@ -26,14 +26,15 @@ struct Boundary {
     position: u64,
     /// The last offset of the batch at `position`, except in the first boundary, which has the segment's start offset.
     offset: Offset,
-    /// An upper bound of all timestamps before `position`.
+    /// An upper bound on the record timestamps in the part of the segment before this byte position.
     earlier_timestamp: i64,
 }
 
-/// The windows and aborted transactions of a segment: all that reads need from its indexes.
+/// The index data needed to read a remote segment: the boundaries of the byte ranges (windows) in which it is downloaded, and its aborted
+/// transactions.
 #[derive(Debug)]
 pub struct WindowIndex {
-    /// The start of each window, and then the end of the segment.
+    /// The start of each byte range (window) in which the remote segment is downloaded, followed by the segment's end.
     boundaries: Vec<Boundary>,
     aborted: Vec<AbortedTransaction>,
     /// All transactions that began below this offset have their marker in this segment or an earlier one.
@@ -79,7 +80,7 @@ impl WindowIndex {
         self.boundaries.len() - 1
     }
 
-    /// The byte range of a window in the segment.
+    /// Returns the byte range of the remote segment that is downloaded as window number `window`.
     #[must_use]
     pub fn range(&self, window: usize) -> Range<u64> {
         self.boundaries[window].position..self.boundaries[window + 1].position
@@ -94,13 +95,14 @@ impl WindowIndex {
             ..starts.partition_point(|it| it.position / run_bytes <= block)
     }
 
-    /// The first window that may have `offset`. It may instead be in the first batch of the next one.
+    /// Returns the index of the first window (byte range of the remote segment) that may contain `offset`. The offset may instead be in
+    /// the first batch of the next window.
     #[must_use]
     pub fn window_for(&self, offset: Offset) -> usize {
         self.boundaries[1..].partition_point(|it| it.offset <= offset)
     }
 
-    /// The first window that may have a timestamp of at least `timestamp`.
+    /// The index of the remote segment's first download range (window) that may contain a record at or after `timestamp`.
     #[must_use]
     pub fn window_for_timestamp(&self, timestamp: i64) -> usize {
         self.boundaries[1..].partition_point(|it| it.earlier_timestamp < timestamp)
@@ -170,7 +172,7 @@ pub struct BatchPlace {
     pub bytes: Range<u32>,
 }
 
-/// Verified batches of a remote segment.
+/// A range of verified record batches from a remote segment, held in memory.
 #[derive(Debug)]
 pub struct Window {
     pub bytes: Vec<u8>,

@@ -26,8 +26,8 @@ struct Log {
 
 /// Runs a whole topology synchronously, in memory, with one partition for each topic (Java's `TopologyTestDriver`).
 ///
-/// Each call returns when the topology has nothing left to do. The wall clock starts at 0 and moves only by
-/// [`TestDriver::advance_clock`]. Where a key or value is a `String`, a `&'static str` can be passed for it.
+/// Each call to the test driver returns once the topology has processed all resulting records. The mock wall clock starts at 0 and moves
+/// only by [`TestDriver::advance_clock`]. A `&'static str` can be passed for a `String` key or value.
 pub struct TestDriver {
     topology: Topology,
     config: TaskConfig,
@@ -325,7 +325,7 @@ pub struct TestTable<'a, K, V> {
 }
 
 impl<K: Data, V: Data> TestTable<'_, K, V> {
-    /// The value of a key.
+    /// Looks up the current value of `key` in the state store under test.
     pub fn get(&self, key: impl Data) -> Result<Option<V>> {
         self.value(self.spec.get(self.store, &self.key(key)?)?)
     }

@@ -25,7 +25,7 @@ pub enum Error {
     /// A key or value could not be serialized, or stored bytes could not be deserialized.
     #[error("{0}")]
     Format(String),
-    /// A byte store failed.
+    /// A read or write of a state store's underlying storage failed.
     #[error("A state store failed: {0}")]
     Store(StoreError),
     /// A processor or an operator failed.

@@ -37,7 +37,7 @@ pub struct Field<'a> {
     pub topic: &'a str,
     /// Whether the data is the record's key or its value.
     pub part: Part,
-    /// The headers of an input record; empty elsewhere.
+    /// The record's headers when an input record is deserialized; empty in all other cases.
     pub headers: &'a [Header],
 }
 
@@ -74,7 +74,8 @@ pub enum FormatError {
     /// The data does not fit the format.
     #[error("{0}")]
     Invalid(String),
-    /// Something that the format needs has failed, such as a request for a schema. The data may be valid.
+    /// Serialization or deserialization failed because a dependency, such as a schema registry, is unavailable. The data itself may be
+    /// valid.
     #[error("{0}")]
     Unavailable(String),
 }
@@ -292,7 +293,8 @@ impl AnyFormat {
     }
 }
 
-/// Gives an erased format its type back, so that a typed format can wrap it.
+/// Adapts a type-erased serialization format to the typed `Format<T>` trait, so that a typed format such as that of windowed keys can
+/// wrap it.
 pub(crate) struct Retyped(pub AnyFormat);
 
 impl<T: Data> Format<T> for Retyped {

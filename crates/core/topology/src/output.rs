@@ -14,11 +14,11 @@ pub enum Partitioning<'a> {
     Hash(&'a [u8]),
     /// The partition is this number modulo the number of partitions.
     Modulo(u32),
-    /// Any partition; the key is null.
+    /// The record has a null key, so the producer may choose any partition.
     Any,
 }
 
-/// A record for the producer.
+/// A serialized record that a stream task has emitted for the Kafka producer to send, with its topic and partitioning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutputRecord<'a> {
     /// The destination topic.
@@ -58,7 +58,7 @@ pub(crate) enum Route {
     },
 }
 
-/// A record whose key and value are in the buffer.
+/// An output record that has not been produced yet. Its serialized key and value are byte ranges in the task's output buffer.
 pub(crate) struct Pending {
     pub destination: Destination,
     pub route: Route,

@@ -89,7 +89,7 @@ impl<K, V> ProcessorContext<'_, '_, K, V> {
         self.cx.env.now_ms
     }
 
-    /// The task's partition.
+    /// Returns the input partition number of the stream task that runs this processor.
     pub fn partition(&self) -> i32 {
         self.cx.task.partition
     }

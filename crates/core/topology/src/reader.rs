@@ -1,4 +1,4 @@
-//! Big-endian fields of Kafka Streams' internal formats.
+//! A reader for the big-endian fields of Kafka Streams' internal serialization formats.
 
 /// Reads from the front of a slice. Each method returns `None` if the bytes are truncated or invalid.
 pub(crate) struct Reader<'a>(pub &'a [u8]);
@@ -37,7 +37,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A length as a zigzag varint.
+    /// Reads a length encoded as a zigzag varint; `None` if it is negative or malformed.
     pub fn varint_length(&mut self) -> Option<usize> {
         let mut zigzag = 0;
         for shift in (0..35).step_by(7) {

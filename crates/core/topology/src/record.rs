@@ -1,4 +1,4 @@
-//! Records with and without static types.
+//! The record types of a topology: statically typed records for processors and tests, and type-erased ones for internal use.
 
 use std::any::{Any, type_name};
 use std::sync::Arc;
@@ -103,7 +103,7 @@ impl From<Vec<Header>> for Headers {
     }
 }
 
-/// An index into the topics of a topology.
+/// Identifies a topic by its index in the topology's list of topics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct TopicId(pub u32);
 
@@ -148,7 +148,7 @@ impl AnyRecord {
         AnyRecord::new(None, None, timestamp, Origin::NONE)
     }
 
-    /// A record with the timestamp, headers and origin of this one.
+    /// Creates a record with a new key and value, and with this record's timestamp, headers and origin.
     #[must_use]
     pub fn with(&self, key: Option<Value>, value: Option<Value>) -> AnyRecord {
         AnyRecord { headers: self.headers.clone(), ..AnyRecord::new(key, value, self.timestamp, self.origin) }

@@ -12,7 +12,7 @@ pub const fn seconds(count: u64) -> Duration {
     Duration::from_secs(count)
 }
 
-/// A duration in minutes.
+/// Returns a duration of `count` minutes.
 pub const fn minutes(count: u64) -> Duration {
     seconds(count.saturating_mul(60))
 }
@@ -98,7 +98,7 @@ pub struct SlidingWindows {
 }
 
 impl SlidingWindows {
-    /// `difference` is the largest time between two records of one window.
+    /// Creates sliding windows without a grace period. `difference` is the maximum time difference between two records of one window.
     pub fn of(difference: Duration) -> Self {
         SlidingWindows { difference_ms: to_ms(difference), grace_ms: 0 }
     }

@@ -43,7 +43,7 @@ use crate::transaction::{
 enum End {
     /// A retry of a completed request. Holds the producer id and epoch for the response.
     Already(ProducerIdAndEpoch),
-    /// The transaction moves to a prepared state.
+    /// End the transaction now, by moving it to PrepareCommit or PrepareAbort.
     Now,
 }
 

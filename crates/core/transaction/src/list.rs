@@ -1,4 +1,4 @@
-//! ListTransactions.
+//! ListTransactions: lists a coordinator's transactions, filtered by producer id, state, duration and transactional id pattern.
 
 use std::collections::BTreeSet;
 

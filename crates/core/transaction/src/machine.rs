@@ -1,4 +1,4 @@
-//! The shard's implementation of `Machine`, which the coordinator driver calls.
+//! Implements the coordinator state machine trait, `Machine`, for one partition of `__transaction_state`.
 
 use std::sync::Arc;
 
@@ -53,7 +53,7 @@ impl Machine for Shard {
         for Transaction { id, state, start_ms, timeout_ms, .. } in self.transactions.values() {
             planted!(context.config.planted, PreparedForgotten, state.is_prepared(), continue);
             if *state == TransactionState::Ongoing {
-                // If the clock was set back, the transaction gets at most its full timeout.
+                // Cap the transaction's remaining time at its full timeout, in case the wall clock was set back.
                 let timeout_ms = i64::from(*timeout_ms).max(0);
                 let left_ms =
                     start_ms.saturating_add(timeout_ms).saturating_sub(context.wall_ms).clamp(0, timeout_ms);

@@ -38,7 +38,7 @@ impl From<ErrorCode> for Refusal {
 /// The result of an operation.
 pub type Outcome<T> = Result<T, Refusal>;
 
-/// InitProducerId with a transactional id: a producer begins to write under it, and the one before is fenced.
+/// An InitProducerId request with a transactional id. It initializes a producer for that id, and fences the previous one.
 #[derive(Clone, Debug)]
 pub struct InitProducerId {
     /// `transactional.id`.

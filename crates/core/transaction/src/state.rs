@@ -11,7 +11,7 @@ use crate::record::TransactionRecord;
 use crate::timers::{TimerKey, Timers};
 use crate::transaction::{Transaction, TransactionState};
 
-/// All transactional ids of a partition.
+/// The transaction coordinator's state for one partition of `__transaction_state`: each transactional id's transaction, and the timers.
 #[derive(Clone, Debug, Default)]
 pub struct Shard {
     pub(crate) transactions: BTreeMap<Arc<str>, Transaction>,
@@ -56,7 +56,8 @@ impl Shard {
     }
 }
 
-/// The markers of a prepared transaction.
+/// Returns the instruction to write commit or abort markers to a transaction's partitions; `None` unless its state is PrepareCommit or
+/// PrepareAbort.
 pub(crate) fn markers(transaction: &Transaction) -> Option<Effect> {
     transaction.state.is_prepared().then(|| {
         Effect::WriteMarkers(WriteMarkers {

@@ -97,7 +97,7 @@ impl TransactionState {
 pub struct Transaction {
     /// `transactional.id`.
     pub id: Arc<str>,
-    /// The producer that may write.
+    /// The producer id and epoch that currently own this transactional id.
     pub producer: ProducerIdAndEpoch,
     /// The producer id before the last state change. It differs from the current one only if that change assigned a new id.
     pub previous_producer_id: ProducerId,

@@ -38,7 +38,7 @@ pub fn run_connector(
 pub struct EmbeddedWorker(Arc<Worker>);
 
 impl EmbeddedWorker {
-    /// The committed offsets of one of its source connectors.
+    /// Reads the committed source offsets of a connector that this embedded worker runs.
     ///
     /// # Errors
     /// The offsets topic cannot be read.

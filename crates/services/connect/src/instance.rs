@@ -98,7 +98,7 @@ impl Instance {
             }
         }
         let worker = self.opened().await?;
-        // While the brokers are unreachable, reads use the cached configurations.
+        // Ignore a failed refresh, so that REST reads use the cached connector configurations while the brokers are unreachable.
         let _ = timeout(REFRESH_TIMEOUT, worker.configs.table.refresh()).await;
         Ok(Some(worker))
     }

@@ -43,7 +43,7 @@ pub(crate) fn levels() -> BTreeMap<String, LoggerLevel> {
     levels
 }
 
-/// Sets a logger and all below it, and returns their names.
+/// Sets the log level of a logger and its descendants, and returns the names of the affected loggers.
 pub(crate) fn set_level(logger: &str, level: &str) -> Vec<String> {
     let is_root = logger.eq_ignore_ascii_case(ROOT);
     let is_alias = |name: &str| {

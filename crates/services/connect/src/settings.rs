@@ -75,14 +75,15 @@ pub(crate) enum Mode {
     Service,
     /// The worker was started by the `connect-distributed` command.
     Distributed,
-    /// By `connect-standalone`: no group, configurations in memory, offsets in a file.
+    /// The worker was started by `connect-standalone`: it joins no group, and keeps connector configurations in memory and source offsets
+    /// in a file.
     Standalone,
     /// The worker runs a connector inside a CLI command. Configurations are in memory, offsets are in a topic, and group membership
     /// selects the one process that runs it.
     Embedded,
 }
 
-/// All that a worker is configured with.
+/// A Connect worker's complete configuration: its mode, settings, plugins, allowed file paths and local Schema Registry.
 pub(crate) struct WorkerConfig {
     pub mode: Mode,
     pub settings: Settings,
@@ -123,7 +124,7 @@ impl WorkerConfig {
         self.files != FileAccess::Unrestricted
     }
 
-    /// Whether configurations and statuses are in topics.
+    /// Whether the worker runs in distributed mode, in which connector configurations and statuses are stored in Kafka topics.
     pub(crate) fn is_distributed(&self) -> bool {
         matches!(self.mode, Mode::Service | Mode::Distributed)
     }

@@ -30,7 +30,7 @@ pub(crate) struct Assignment {
     pub tasks: BTreeSet<TaskId>,
     /// The tasks of lost workers that are not assigned again yet.
     pub waiting: BTreeSet<TaskId>,
-    /// Why the worker cannot join.
+    /// The reason why this worker cannot join the Connect group, if any.
     pub refusal: Option<String>,
 }
 
@@ -95,7 +95,8 @@ impl Worker {
         Ok(worker)
     }
 
-    /// Whether this worker makes task configurations. Each worker that keeps configurations in memory makes its own.
+    /// Whether this worker generates the connectors' task configurations: in distributed mode only the group leader does, otherwise every
+    /// worker generates its own.
     pub(crate) fn is_leader(&self) -> bool {
         !self.config.is_distributed() || self.assignment.borrow().is_leader
     }

@@ -121,7 +121,7 @@ fn serve(plugins: &'static [Plugin], service: &'static Service, options: &Option
         .map_err(|error| error.0)
 }
 
-/// The file's settings as those of the host and its clients, with Kafka's defaults.
+/// Translates a Kafka Connect worker properties file into the settings of the service host and its clients, applying Kafka's defaults.
 fn translate(file: Properties, mode: Mode) -> Result<Options, String> {
     let (mut file, unresolved) = providers::resolve(&file).map_err(|error| error.0)?;
     unresolved.iter().for_each(|warning| tracing::warn!("{warning}"));

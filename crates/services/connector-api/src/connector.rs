@@ -1,4 +1,4 @@
-//! What sources and sinks have in common.
+//! The interface that both source and sink connectors implement: class names, setting definitions and validation.
 
 use std::time::Duration;
 
@@ -34,7 +34,8 @@ pub trait Connector: Send + Sync {
         None
     }
 
-    /// Values that follow from obsolete settings. The worker adds those that are not set, before it validates.
+    /// Derives values for current settings from obsolete ones in the configuration. Before validation, the worker adds those that the
+    /// user has not set.
     fn implied_settings(&self, _properties: &Properties) -> Properties {
         Properties::new()
     }
@@ -72,7 +73,7 @@ pub trait Connector: Send + Sync {
 pub enum Plugin {
     /// From an external system into topics.
     Source(&'static dyn SourceConnector),
-    /// From topics into an external system.
+    /// A sink connector, which writes records from Kafka topics to an external system.
     Sink(&'static dyn SinkConnector),
 }
 

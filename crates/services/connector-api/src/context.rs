@@ -1,4 +1,4 @@
-//! What the worker gives to a connector and its tasks.
+//! The context through which a connector and its tasks access allowed files, and report progress, gauges and warnings to the worker.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use crate::warnings::{Kind, Warnings};
 pub struct Progress {
     /// The work in progress, such as `snapshot of public.orders`.
     pub description: String,
-    /// The rows or records that are done.
+    /// The number of rows or records that a long-running job, such as a snapshot, has processed so far.
     pub done: u64,
     /// The estimated total number of rows or records.
     pub total: Option<u64>,

@@ -12,13 +12,13 @@ use serde_json::Value;
 pub struct Fields(Vec<(String, Value)>);
 
 impl Fields {
-    /// An object without fields.
+    /// Creates an empty set of source partition or source offset fields.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The same object with this field: a string, number, boolean or null.
+    /// Adds or replaces a field of this source partition or source offset. The value is a JSON string, number, boolean or null.
     #[must_use]
     pub fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         match self.0.iter_mut().find(|(existing, _)| existing == name) {
@@ -28,7 +28,7 @@ impl Fields {
         self
     }
 
-    /// A copy without these fields.
+    /// Returns a copy of this source offset or source partition without the named fields.
     #[must_use]
     pub fn without(&self, names: &[&str]) -> Self {
         Self(self.0.iter().filter(|(name, _)| !names.contains(&name.as_str())).cloned().collect())

@@ -1,4 +1,4 @@
-//! The time budget and the partial results of one `put`.
+//! The context of a sink task's `put` call, which gives the task its time limit and collects the results of individual records.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -15,7 +15,7 @@ use crate::sink::{Durable, Partition};
 /// An alias of [`PutContext`] for sinks that use it only to report bad records.
 pub type BadRecords = PutContext;
 
-/// What the worker provides during a `put`.
+/// The worker's services to a sink task during `put`: checking for a pause or stop request, and looking up end offsets.
 #[async_trait]
 pub trait PutHost: fmt::Debug + Send + Sync {
     /// Whether the task is to pause or stop.
@@ -25,7 +25,8 @@ pub trait PutHost: fmt::Debug + Send + Sync {
     async fn end_offset(&self, partition: &Partition) -> Result<i64>;
 }
 
-/// The state of one `put`. Indexes and counts refer to its records.
+/// The context of one call of a sink task's `put`: its deadline, and the records that the task has acknowledged or rejected. Indexes and
+/// counts refer to that call's records.
 #[derive(Debug, Default)]
 pub struct PutContext {
     is_tolerant: bool,
@@ -38,7 +39,7 @@ pub struct PutContext {
     retry_at: Option<Instant>,
 }
 
-/// The methods that sinks call.
+/// The methods with which a sink reports bad records and its progress to the worker during `put`.
 impl PutContext {
     /// Reports a record that the external system refuses. The worker logs it and writes it to the dead-letter queue. Never report a
     /// record because of an outage.
@@ -98,7 +99,7 @@ impl PutContext {
 
 /// The methods with which the worker and tests set up a `PutContext` and read its results.
 impl PutContext {
-    /// A context without a time budget. `is_tolerant` is `errors.tolerance=all`.
+    /// Creates the context for a sink task's `put` call, without a time limit. `is_tolerant` is true for `errors.tolerance=all`.
     #[must_use]
     pub fn new(is_tolerant: bool) -> Self {
         Self { is_tolerant, ..Self::default() }

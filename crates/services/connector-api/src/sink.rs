@@ -15,7 +15,8 @@ use crate::tables::SinkTables;
 /// [`Connector::task_configs`]; the tasks share the partitions as a consumer group.
 #[async_trait]
 pub trait SinkConnector: Connector {
-    /// Connects and returns a task. The worker calls it again after an outage, and then repeats what was not durable.
+    /// Connects to the external system and returns a sink task. After an outage the worker calls this again, and redelivers the records
+    /// that were not yet stored durably.
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>>;
 
     /// Connects to the sink's database so that its tables can be verified against the topics. `None` if the connector does not support
@@ -37,7 +38,8 @@ pub trait SinkTask: Send {
         false
     }
 
-    /// Called before a partition's first records after a rebalance, and when its offsets go back.
+    /// Gives the sink a topic's id and partition count. Called before a partition's first records after a rebalance, and when the
+    /// partition's offsets move backwards.
     fn set_topic(&mut self, _topic: TopicInfo) {}
 
     /// Writes or buffers records, which are in order within each partition. A record that can never be written is reported to
@@ -83,9 +85,9 @@ pub struct TopicInfo {
 pub struct SinkRecord {
     /// The converted record. Transforms may have changed its topic.
     pub record: Record,
-    /// Where it was read.
+    /// The Kafka topic and partition from which the record was consumed.
     pub partition: Partition,
-    /// Its offset there.
+    /// The record's offset in the partition from which it was consumed.
     pub offset: i64,
 }
 

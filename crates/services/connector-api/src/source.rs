@@ -11,7 +11,7 @@ use crate::offsets::{Fields, SourceOffsets};
 use crate::signals::{Signal, SignalTopic};
 use crate::tables::SourceTables;
 
-/// A class of source connectors.
+/// A source connector plugin: it starts tasks that read from an external system and return records for Kafka.
 #[async_trait]
 pub trait SourceConnector: Connector {
     /// Connects and returns a task that continues after `offsets`: all stored offsets of this connector. The worker calls it again
@@ -62,8 +62,8 @@ pub trait SourceTask: Send {
     /// returns an empty batch. The future is dropped only when the task is about to be stopped.
     async fn poll(&mut self) -> Result<SourceBatch>;
 
-    /// These offsets and all records before them are durable in Kafka, so the external system may forget them. The worker
-    /// commits about once a second, and after every batch that has [`SourceBatch::confirm`].
+    /// Notifies the task that these source offsets and all records before them are durable in Kafka, so the external system may discard
+    /// that data. The worker commits about once a second, and after every batch that has [`SourceBatch::confirm`].
     async fn committed(&mut self, _offsets: &SourceOffsets) -> Result<()> {
         Ok(())
     }
@@ -134,7 +134,7 @@ pub struct WrittenRun {
     pub source_offset: i64,
     /// The Kafka offset of the first record.
     pub offset: i64,
-    /// The number of records.
+    /// The number of records in this run of consecutive offsets.
     pub count: i64,
 }
 

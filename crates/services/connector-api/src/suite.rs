@@ -18,13 +18,13 @@ use crate::{
 
 pub use faults::{Faults, FaultySinkFixture, check_sink_under_faults};
 
-/// The limit of each wait. Only a broken connector reaches it.
+/// The timeout for each wait in the connector test suite, long enough that only a broken connector reaches it.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// An external system, empty at first, from which a source reads.
 #[expect(async_fn_in_trait, reason = "a fixture stays on its test's thread")]
 pub trait SourceFixture {
-    /// Valid settings of a connector that reads the items, with a short poll interval.
+    /// Returns valid settings, with a short poll interval, for a source connector that reads this fixture's test data.
     fn properties(&self) -> Properties;
 
     /// Inserts test items with these ids into the source system, in order, and commits them.
@@ -92,7 +92,7 @@ pub async fn check_source(connector: &dyn SourceConnector, fixture: &mut impl So
     task.stop().await;
 }
 
-/// Checks validation, durability, repeated records and bad records.
+/// Runs the standard tests for a sink connector: setting validation, durability across a crash, redelivered records and bad records.
 pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFixture) {
     let properties = check_settings(connector, fixture.properties()).await;
     let start = async || connector.start(&properties, context()).await.expect("a task starts");
@@ -102,7 +102,7 @@ pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFi
 
     let bad = put_durably(&mut *task, fixture, 1..101, None).await;
     assert_eq!(bad, [0; 0], "good records are not reported");
-    // A crash: no stop.
+    // Simulate a crash by dropping the task without stopping it.
     drop(task);
     assert_eq!(stored(fixture).await, Vec::from_iter(1..101), "what is reported as durable is stored once");
 
@@ -204,7 +204,7 @@ async fn read(
     }
 }
 
-/// The offsets as they come back from the offsets topic.
+/// Serializes source offsets to JSON and parses them again, to simulate a round trip through the offsets topic.
 fn through_json(offsets: &SourceOffsets) -> SourceOffsets {
     let reread = |fields: &crate::Fields| {
         let is_flat = fields.iter().all(|(_, value)| !value.is_array() && !value.is_object());

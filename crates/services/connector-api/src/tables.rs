@@ -69,7 +69,7 @@ pub trait SinkTables: Send {
 /// The change that a Kafka record makes to a table: a write, a delete, a truncation or none.
 #[derive(Clone, Debug)]
 pub enum Effect {
-    /// The record changes no row, as with a heartbeat.
+    /// The Kafka record does not change the database table, for example because it is a heartbeat.
     None,
     /// The record sets these columns, and leaves the others unchanged.
     Write(TableRow),
@@ -86,7 +86,7 @@ pub enum Effect {
 pub struct TableRow {
     /// The name of the table.
     pub table: Arc<str>,
-    /// The key as JSON.
+    /// The table row's key, as normalized JSON text.
     pub key: String,
     /// The values, by column name.
     pub columns: Vec<(Arc<str>, Value)>,

@@ -1,4 +1,4 @@
-//! The wall clock.
+//! Reads the current wall-clock time for the console, in milliseconds since 1970.
 
 /// Milliseconds since the Unix epoch.
 pub(crate) fn now_ms() -> i64 {

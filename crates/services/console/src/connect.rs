@@ -93,7 +93,7 @@ impl ExternalConnect {
             ("GET", [_, _, "config"]) if status.is_success() => {
                 Json(self.redact(parse(status, &body)?).await).into_response()
             }
-            // Drop these response bodies, because they echo the configuration with its passwords.
+            // Drop the body of a successful POST or PATCH response: it echoes the connector configuration with its passwords.
             ("POST" | "PATCH", _) if status.is_success() => StatusCode::NO_CONTENT.into_response(),
             _ => (status, [(header::CONTENT_TYPE, "application/json")], body).into_response(),
         })

@@ -104,7 +104,7 @@ impl FromRequestParts<Arc<Console>> for Call {
     async fn from_request_parts(parts: &mut Parts, console: &Arc<Console>) -> Result<Self> {
         let caller = Caller::from_request_parts(parts, console).await?;
         console.history.start();
-        // Credentials that the host did not check, such as those for a reverse proxy, are not passed on.
+        // Forward the `Authorization` header only if the host verified it; otherwise it may hold a reverse proxy's credentials.
         let authorization =
             parts.headers.get(header::AUTHORIZATION).filter(|_| caller.is_authenticated()).cloned();
         let kafka = Kafka::new(caller.clients().admin()?, caller.name());

@@ -63,7 +63,7 @@ impl Count {
     }
 }
 
-/// By topic id.
+/// A cache of the dead-letter counts of each dead-letter topic, keyed by topic id.
 #[derive(Default)]
 pub(crate) struct LetterCounts(Mutex<HashMap<Uuid, Count>>);
 

@@ -1,4 +1,4 @@
-//! Writes and compresses files.
+//! Helpers that atomically replace a file in the console's state directory, and that compress bytes with gzip.
 
 use std::io::Write as _;
 

@@ -173,7 +173,7 @@ impl Kafka {
         concurrently(by_leader, ask).await.into_iter().flatten().collect()
     }
 
-    /// The log directories of these brokers, with these partitions or all.
+    /// Sends DescribeLogDirs to each of `brokers` concurrently, for `partitions`, or for all partitions if that is `None`.
     pub(crate) async fn log_directories(
         &self,
         brokers: Vec<i32>,
@@ -228,7 +228,7 @@ pub(crate) fn partitions_of(topic: &TopicMetadata) -> impl Iterator<Item = Topic
     topic.partitions.iter().map(|it| partition(name_of(topic), it.partition_index))
 }
 
-/// A partition's offset, if it was found.
+/// Returns a partition's offset from ListOffsets results; `None` if the lookup failed or found no offset.
 pub(crate) fn offset_in(offsets: &Offsets, partition: &TopicPartition) -> Option<i64> {
     offsets.get(partition)?.as_ref().ok().map(|listed| listed.offset).filter(|offset| *offset >= 0)
 }

@@ -288,7 +288,8 @@ enum Lookup {
 }
 
 impl Lookup {
-    /// Completes the position. Returns false if the result is unknown or outdated.
+    /// Adds this lookup's result to a group's partition position: the next record to consume, or a lag of zero. Returns false if the
+    /// result is unknown or outdated.
     fn apply(self, position: &mut Position) -> bool {
         match self {
             Self::Record(next) => position.next = Some(next),

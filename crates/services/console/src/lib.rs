@@ -11,10 +11,10 @@
 //! | `kafka.rs`, `lag.rs` | requests to brokers with a caller's rights |
 //! | `registry.rs`, `metrics.rs` | requests to the Schema Registry and to the nodes' metrics endpoints |
 //!
-//! **Invariants.** A request reaches brokers only with its caller's credentials. What the sampler collected with the services'
-//! credentials is returned only for resources that the caller may describe. Every scan holds a permit of a shared budget, has limits
-//! on bytes and time (a redrive has none, and its preview only on time), and ends when its connection does.
-//! Before the console's first use nothing is stored, and only a request for a report takes a sample.
+//! **Invariants.** A console request reaches brokers only with its user's credentials. Data that the background sampler collected with
+//! the services' credentials is returned only for resources that the user may describe. Every topic scan holds a permit from a shared
+//! budget, ends when its HTTP connection does, and is limited in bytes and time, except that a dead-letter redrive has no limit and its
+//! preview only a time limit. Until the console is first used, it stores nothing and samples only when a report is requested.
 //!
 //! The console accesses brokers only through the Kafka client and the metrics endpoint, so it also works with Apache Kafka.
 

@@ -1,7 +1,7 @@
-//! The parts of partitions that are on the leaders' disks.
+//! Looks up the offset range of each partition that is on its leader's local disk, as opposed to only in remote storage.
 //!
-//! Statistics and timelines stay within them. A lookup in remote storage downloads megabytes, and while it waits,
-//! it delays the later responses on the same connection.
+//! The console's statistics and timelines use only the records on the leaders' local disks. A lookup in remote storage downloads
+//! megabytes, and while it waits, it delays the later responses on the same connection.
 
 use headwater_client::TopicPartition;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
@@ -11,7 +11,7 @@ use crate::kafka::{Kafka, Offsets, TopicMetadata, name_of, offset_in, partition}
 pub(crate) struct LogBounds {
     pub(crate) starts: Offsets,
     pub(crate) ends: Offsets,
-    /// Errors if the brokers are older than Apache Kafka 3.5.
+    /// Each partition's local log start offset. The entries are errors if the brokers are older than Apache Kafka 3.5.
     local_starts: Offsets,
 }
 
@@ -32,7 +32,7 @@ impl LogBounds {
         offset_in(&self.local_starts, key).filter(|local_start| *local_start > start)
     }
 
-    /// The topic without the partitions whose leader did not respond, or whose records are all in remote storage.
+    /// Returns the topic's metadata without the partitions whose leader did not respond, or whose records are all in remote storage.
     pub(crate) fn local_partitions(&self, topic: &TopicMetadata) -> TopicMetadata {
         let mut local = topic.clone();
         local.partitions.retain(|it| {

@@ -24,13 +24,13 @@ pub struct MetricsEndpoint {
     pub token: Option<String>,
 }
 
-/// One node's figures at the last scrape.
+/// One node's throughput and produce latency, from the last scrape of its metrics endpoint.
 #[derive(Clone)]
 pub(crate) struct NodeFigures {
     endpoint: MetricsEndpoint,
     scraped: Instant,
     totals: [f64; 2],
-    /// Bytes in and out per second since the scrape before.
+    /// The node's incoming and outgoing bytes per second since the previous metrics scrape.
     pub(crate) rates: Option<[f64; 2]>,
     /// The median and 99th percentile of produce latency, if there were recent produce requests.
     pub(crate) produce_ms: [Option<f64>; 2],
@@ -48,7 +48,7 @@ impl Metrics {
         Self { context: context.clone(), local_nodes, nodes: Mutex::default() }
     }
 
-    /// The figures of the last scrape, which is made now if there has been none.
+    /// Returns each node's metrics from the last scrape, scraping first if there has been none.
     pub(crate) async fn nodes(&self, cluster_id: &str) -> BTreeMap<i32, NodeFigures> {
         let known = lock(&self.nodes).clone();
         match known {

@@ -24,7 +24,7 @@ const TIMEOUT_MS: &str = "5000";
 pub(crate) struct Registries {
     context: Context,
     url: Option<String>,
-    /// The console's own credentials, which replace those of callers.
+    /// The console's own `Authorization` header for the schema registry. If set, it is sent instead of the user's.
     own_authorization: Option<HeaderValue>,
     clients: Mutex<HashMap<Option<HeaderValue>, Arc<Registry>>>,
 }

@@ -47,7 +47,8 @@ impl Feed {
         })
     }
 
-    /// Produces the backlog with the timestamps that it would have had in the stream. Returns the number of its cancellations.
+    /// Produces the demo's initial flight records, backdated as if they had been streamed at the normal rate. Returns how many of those
+    /// flights were cancelled.
     pub async fn send_backlog(&self) -> Result<i64> {
         let mut time = SystemTime::now().duration_since(UNIX_EPOCH)? - INTERVAL * u32::try_from(BACKLOG)?;
         let (mut deliveries, mut cancellations) = (Vec::new(), 0);

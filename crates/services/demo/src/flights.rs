@@ -60,7 +60,7 @@ impl Flight {
         })
     }
 
-    /// The value of a record in `cancellations`.
+    /// Builds the JSON record value that reports this flight's cancellation in the demo topic `cancellations`.
     pub fn cancellation(&self) -> Value {
         json!({ "flight": self.designator(), "origin": self.origin, "dest": self.destination, "scheduled": self.scheduled })
     }

@@ -11,7 +11,7 @@ use crate::Result;
 use crate::feed::CANCELLATIONS_TOPIC;
 
 pub const GROUP: &str = "rebooking";
-/// The listener's default name for the dead letters of `cancellations`.
+/// The dead-letter topic of the demo topic `cancellations`, named by the listener library's default rule.
 pub const DEAD_LETTER_TOPIC: &str = "cancellations-dlt";
 const OUTPUT_TOPIC: &str = "rebookings";
 

@@ -115,7 +115,7 @@ impl Backlog {
         self.state.send_modify(|state| state.is_closed = true);
     }
 
-    /// Waits for the tasks, and unlocks the file.
+    /// Stops the tasks that resend stored records, waits for them to end, and closes and unlocks the failure store's file.
     pub async fn close(self: &Arc<Self>) {
         self.begin_closing();
         let mut resenders = std::mem::take(&mut *lock(&self.resenders));

@@ -37,7 +37,7 @@ struct Resender {
     singles: usize,
 }
 
-/// Returns when the topic has no more stored records, or when the producer closes.
+/// Resends a topic's records from the failure store, retrying after errors. Returns when none are left or when the producer closes.
 pub(crate) async fn run(backlog: Arc<Backlog>, topic: String) {
     let mut resender = Resender { backlog, topic, singles: 0 };
     while let Err(error) = resender.send_all().await {

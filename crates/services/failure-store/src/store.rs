@@ -26,7 +26,7 @@ const SCHEMA: &str = "
 const COLUMNS: &str = "id, topic, partition, timestamp, key, value, bytes, rejection";
 /// The approximate storage overhead of one SQLite row.
 const ROW_OVERHEAD_BYTES: usize = 32;
-/// The limits of one read. It returns at least one record.
+/// The size in bytes at which one read of the failure store stops adding records. A read returns at least one record, however large.
 const MAX_READ_BYTES: u64 = 1 << 20;
 pub(crate) const MAX_READ_RECORDS: usize = 500;
 
@@ -51,7 +51,7 @@ pub struct RejectedRecord {
 /// Totals of the records in the store's file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Totals {
-    /// The waiting records of each topic that has any.
+    /// The number of stored records that wait to be resent, for each topic that has any.
     pub waiting: BTreeMap<String, u64>,
     pub rejected: u64,
     pub bytes: u64,

@@ -92,7 +92,8 @@ impl Authenticator {
         }
     }
 
-    /// The caller with this `Authorization` header; 401 for missing or wrong credentials, 503 if no broker responds.
+    /// Authenticates a request by its `Authorization` header. Fails with 401 for missing or wrong credentials, and with 503 if no broker
+    /// responds.
     pub(crate) async fn authenticate(&self, header: Option<&HeaderValue>) -> Result<Caller, HttpError> {
         let header = header.ok_or_else(|| unauthorized("Authentication is required: Basic or Bearer."))?;
         let key = Sha256::digest(header.as_bytes()).into();

@@ -1,5 +1,5 @@
-//! `headwater.services.base.path`. Requests are served with and without it, because a reverse proxy may remove it, and because
-//! commands and other instances do not pass the proxy.
+//! The URL prefix `headwater.services.base.path`. Requests are served with or without the prefix, because a reverse proxy may strip it,
+//! and CLI commands and other instances bypass the proxy.
 
 use axum::extract::Request;
 use axum::http::Uri;

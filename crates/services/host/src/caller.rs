@@ -24,7 +24,7 @@ use crate::error::HttpError;
 pub enum Resource<'a> {
     /// A topic name. The topic need not exist.
     Topic(&'a str),
-    /// The cluster.
+    /// The cluster resource, which ACLs name to authorize cluster-wide operations.
     Cluster,
 }
 

@@ -9,7 +9,7 @@ use headwater_client::{Error, ErrorKind, Result};
 /// The prefix of the names of client threads.
 pub(crate) const THREAD_PREFIX: &str = "clients-";
 
-/// A value that is made at its first use. A failure is not remembered.
+/// A lazily initialized value. A failed initialization is not cached, so the next use tries again.
 pub(crate) struct Lazy<T>(Mutex<Option<T>>);
 
 impl<T: Clone> Lazy<T> {
@@ -29,13 +29,13 @@ impl<T: Clone> Lazy<T> {
     }
 }
 
-/// The source of clients that authenticate as one principal; cheap to clone.
+/// Creates and caches Kafka clients that all authenticate as one principal. Cheap to clone.
 #[derive(Clone)]
 pub struct Clients {
     base: Arc<BaseConfig>,
     name: &'static str,
     thread: Arc<Lazy<ClientThread>>,
-    /// At most one client of each type.
+    /// The Kafka clients already created for this principal, cached by type so that there is at most one of each.
     cache: Arc<Mutex<axum::http::Extensions>>,
 }
 

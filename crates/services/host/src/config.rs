@@ -80,7 +80,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// All services, with default settings, in front of these brokers.
+    /// Creates host options that run all services with default settings, connected to the brokers at `bootstrap_servers`.
     #[must_use]
     pub fn new(bootstrap_servers: &str) -> Self {
         Self { client: properties([("bootstrap.servers", bootstrap_servers)]), ..Self::default() }
@@ -94,7 +94,8 @@ impl Options {
     }
 }
 
-/// Validated [`Options`].
+/// The service host's configuration, parsed and validated from its [`Options`]: the services to run, their settings and the listener
+/// address.
 #[derive(Clone)]
 pub struct Config {
     pub(crate) options: Options,

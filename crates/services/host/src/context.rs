@@ -35,7 +35,7 @@ pub(crate) struct StoredWork {
     pub(crate) task: Pin<Box<dyn Future<Output = TaskResult> + Send>>,
 }
 
-/// What all services of a host have in common.
+/// The state shared by all services in one host process, such as background tasks, authentication, sessions and metrics.
 pub(crate) struct Common {
     pub(crate) tasks: Tasks,
     /// Cancelled when the shutdown begins.

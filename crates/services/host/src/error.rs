@@ -12,7 +12,7 @@ use headwater_client::{ErrorCode, ErrorKind};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct HttpError {
-    /// The status of the response.
+    /// The HTTP status of the error response.
     pub status: StatusCode,
     /// The error message for the HTTP client.
     pub message: String,
@@ -24,7 +24,7 @@ impl HttpError {
         Self { status, message: message.into() }
     }
 
-    /// The default format, which Kafka Connect has too: `{"error_code": 404, "message": "…"}`.
+    /// Converts the error to an HTTP response with the default JSON body, as in Kafka Connect: `{"error_code": 404, "message": "…"}`.
     #[must_use]
     pub fn to_json(&self) -> Response {
         let body = serde_json::json!({"error_code": self.status.as_u16(), "message": self.message});

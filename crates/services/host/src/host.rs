@@ -36,7 +36,7 @@ use crate::tls::ServerTls;
 const WORKERS: std::ops::RangeInclusive<usize> = 2..=4;
 /// The stack size of service threads. It is large because services parse nested input recursively; only touched pages use memory.
 const STACK_BYTES: usize = 8 << 20;
-/// The delay before the host checks again whether a service has stored work to resume.
+/// The delay before retrying a failed request that checks whether services have stored work to resume.
 const RESUME_BACKOFF: Duration = Duration::from_secs(5);
 
 /// Running services on a runtime of their own. Dropping the value stops them, and blocks until they have stopped.

@@ -74,7 +74,7 @@ impl Listeners {
     }
 }
 
-/// The additional ports, each with the index of its service.
+/// The services' conventional ports, on which the host also listens if `usual.ports` is set, each with the index of its service.
 pub(crate) fn usual_ports(config: &Config) -> impl Iterator<Item = (usize, u16)> {
     let is_asked = config.host.boolean("usual.ports") && config.alone.is_none();
     let ports = config.services.iter().map(move |(service, _)| service.usual_port.filter(|_| is_asked));

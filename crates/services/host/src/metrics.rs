@@ -9,7 +9,7 @@ use headwater_runtime::metrics::text::{Kind, Text};
 
 type Collector = Box<dyn Fn(&mut Text) + Send + Sync>;
 
-/// The requests of one service with one status.
+/// The count and total duration of one service's HTTP requests that ended with one status code.
 #[derive(Clone, Copy, Default)]
 struct Requests {
     count: u64,

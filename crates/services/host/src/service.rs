@@ -45,7 +45,8 @@ pub struct Service {
 }
 
 impl Service {
-    /// A service without settings that accepts `application/json` and renders errors with [`HttpError::to_json`].
+    /// Defines a service with the defaults: it has no settings, accepts `application/json`, and renders errors with
+    /// [`HttpError::to_json`].
     #[must_use]
     pub const fn new(name: &'static str, prefix: &'static str, start: fn(Context) -> Router) -> Self {
         Self {

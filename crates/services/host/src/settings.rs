@@ -62,7 +62,7 @@ impl Settings {
         *self.value(name) == Value::Null
     }
 
-    /// A text or password; `None` if it is neither set nor has a default.
+    /// The value of a string or password setting; `None` if the setting is unset and has no default.
     #[must_use]
     pub fn text(&self, name: &str) -> Option<&str> {
         match self.value(name) {
@@ -102,7 +102,7 @@ impl Settings {
         usize::try_from(self.integer(name)).unwrap_or(0)
     }
 
-    /// An integer as milliseconds; a negative one is 0.
+    /// Reads an integer setting as a duration in milliseconds; a negative value gives zero.
     #[must_use]
     pub fn millis(&self, name: &str) -> Duration {
         Duration::from_millis(u64::try_from(self.integer(name)).unwrap_or(0))

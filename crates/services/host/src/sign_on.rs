@@ -163,7 +163,8 @@ impl<'a> SignOn<'a> {
         )
     }
 
-    /// Redirects to the console, with a session or with the reason for a [failure](Self::take_failure).
+    /// Completes single sign-on from the identity provider's response. Redirects the browser to the console, with a session cookie or
+    /// with the reason for a [failure](Self::take_failure).
     #[boxed(Send)]
     pub async fn complete(
         &self,

@@ -1,4 +1,5 @@
-//! TLS of the listeners and of requests to other instances, from Kafka's kinds of stores.
+//! Loads the TLS configuration of the HTTP listeners, and of requests to other service instances, from Kafka-style key stores and trust
+//! stores.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -76,7 +77,8 @@ pub(crate) fn peer_trust_store(
     }
 }
 
-/// The properties from which [`peer_trust_store`] comes.
+/// The `ssl.truststore.*` properties for [`peer_trust_store`]: from the service's settings if they name a trust store, otherwise from its
+/// Kafka client's.
 pub(crate) fn peer_trust_properties(settings: &Settings, client: &Properties) -> Properties {
     let keys = ["location", "certificates", "type", "password"].map(|key| format!("ssl.truststore.{key}"));
     let has_own = keys[..2].iter().any(|key| settings.text(key).is_some_and(|text| !text.is_empty()));

@@ -9,7 +9,7 @@ use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask
 use crate::response::Response;
 use crate::retry::Retries;
 
-/// The API of a sink.
+/// The external HTTP API to which a sink connector delivers records.
 #[async_trait]
 pub trait Destination: Send {
     /// Sends one request with as many of the first records as fit, at least one.
@@ -37,7 +37,7 @@ pub trait Destination: Send {
 pub struct Exchange {
     /// The number of records in the HTTP request.
     pub count: usize,
-    /// The response, if there was one.
+    /// The HTTP response to this delivery attempt; `None` if none was received.
     pub response: Option<Response>,
     /// The outcome of the HTTP request. A failure caused by one of the records is a data error.
     pub result: Result<()>,
@@ -46,7 +46,7 @@ pub struct Exchange {
 }
 
 impl Exchange {
-    /// An attempt without a response, which is not retried.
+    /// Creates the outcome of an attempt to deliver `count` records that ended without an HTTP response, and is not to be retried.
     #[must_use]
     pub fn without_response(count: usize, result: Result<()>) -> Self {
         Self { count, response: None, result, is_retried: false }

@@ -20,7 +20,7 @@ impl Token {
             .map_err(|why| response.unexpected("an OAuth token", why))
     }
 
-    /// A text field, such as `access_token`.
+    /// Returns a string field of the OAuth token response, such as `access_token`.
     ///
     /// # Errors
     /// The response has no such field.

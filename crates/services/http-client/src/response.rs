@@ -26,7 +26,7 @@ pub struct Response {
     pub headers: HeaderMap,
     /// The body. That of an error may be truncated.
     pub body: Vec<u8>,
-    /// The URL that has responded.
+    /// The URL from which this response was received.
     pub url: Url,
     pub(crate) authorization: Option<HeaderValue>,
 }
@@ -64,7 +64,8 @@ impl Response {
         self.url.join(self.header(LOCATION.as_str())?).ok()
     }
 
-    /// The origin, the status and the beginning of the body: a retriable error if the status is retriable, otherwise a fatal one.
+    /// Converts a failed HTTP response to a connector error that names the server, the status and the start of the body. The error is
+    /// retriable if the status is, and fatal otherwise.
     #[must_use]
     pub fn error(&self) -> ConnectError {
         let detail = match self.location().filter(|_| self.status.is_redirection()) {
@@ -76,7 +77,7 @@ impl Response {
         ConnectError::new(kind, format!("{} responded {}{separator}{detail}", origin(&self.url), self.status))
     }
 
-    /// The response, if its status is 2xx.
+    /// Returns the response if its HTTP status is 2xx, and otherwise converts it to an error.
     ///
     /// # Errors
     /// [`Self::error`].

@@ -7,7 +7,8 @@ use headwater_base::backoff::Backoff;
 use headwater_connector_api::PutContext;
 
 const MAX_BACKOFF: Duration = Duration::from_secs(10);
-/// A longer `Retry-After` is shortened to this, because a task in [`Retries::wait`] neither polls nor pauses.
+/// The upper limit on the delay that an HTTP `Retry-After` header can request, because a connector task can neither poll nor be paused
+/// during [`Retries::wait`].
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(60);
 /// The total backoff after which a request is not retried, because a waiting task can neither poll nor pause.
 const MAX_TOTAL_WAIT: Duration = Duration::from_secs(60);

@@ -13,7 +13,7 @@ use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 use crate::test_server::{Reply, Request, TestServer};
 use crate::*;
 
-/// Sends the replies in order, and keeps the requests.
+/// Starts a test HTTP server that responds with `replies` in order and records the requests that it receives.
 async fn scripted(replies: Vec<Reply>) -> TestServer<(Vec<Reply>, Vec<Request>)> {
     TestServer::start((replies, Vec::new()), |(replies, requests), request| {
         requests.push(request);

@@ -66,7 +66,7 @@ trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
 
-/// A TCP connection for one request.
+/// A TCP connection that carries a single HTTP request.
 pub struct Connection {
     socket: TcpStream,
     host: String,

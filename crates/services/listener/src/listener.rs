@@ -25,7 +25,8 @@ use crate::{Backoff, Failure, Guarantee, Message, Output};
 const MAX_REQUEST_SIZE: &str = "max.request.size";
 /// The maximum number of retry topics. Each needs its own consumer group and connection.
 const MAX_RETRY_TOPICS: usize = 32;
-/// A transaction lasts only for one commit. After a crash, the next owner of the partitions waits this long at most.
+/// The listener's `transaction.timeout.ms`. It is short because a transaction is open only during one commit, and it limits how long the
+/// partitions' next owner waits after a crash.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A consumer group with a handler. By default a record is attempted ten times and then written to the topic `SOURCE-dlt`.
@@ -61,7 +62,8 @@ impl Listener {
         self
     }
 
-    /// Retries in place. Later records of the partition wait meanwhile, or with [`Listener::parallel_keys`] those of the key.
+    /// Enables blocking retries of a failed record. Later records of its partition wait meanwhile; with [`Listener::parallel_keys`], only
+    /// those with the same key wait.
     pub fn retry(mut self, backoff: Backoff) -> Listener {
         self.policy.in_place = Some(backoff);
         self

@@ -38,7 +38,7 @@ impl Shared {
     }
 }
 
-/// Records of one queue that a worker handles.
+/// A unit of work for a listener's worker: records from one partition that must be passed to the handler in order.
 pub(crate) struct Job {
     pub key: QueueKey,
     pub records: Vec<Arc<ConsumerRecord>>,
@@ -162,7 +162,8 @@ impl Partition {
         }
     }
 
-    /// The offset with the topic id and leader epoch, from which the next owner can detect a recreated or truncated log.
+    /// Adds the topic id and leader epoch to `offset` for an offset commit, so that the partition's next consumer can detect a recreated
+    /// topic or a truncated log.
     pub fn to_commit(&self, offset: i64) -> CommittedOffset {
         let leader_epoch =
             self.epochs.iter().rfind(|(_, first)| *first < offset).map_or(-1, |(epoch, _)| *epoch);

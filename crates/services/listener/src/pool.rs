@@ -1,4 +1,5 @@
-//! Copies consumed records into the memory of finished ones. With small records, allocation would take a fifth of a listener's time.
+//! A pool that reuses the allocations of processed records for newly consumed ones. With small records, allocation would otherwise take a
+//! fifth of a listener's time.
 
 use std::sync::Arc;
 

@@ -16,7 +16,7 @@ const DUE_TIMESTAMP: &str = "retry_topic-backoff-timestamp";
 const GROUP: &str = "kafka_dlt-original-consumer-group";
 /// Longer texts of an error are cut, so that they cannot make the record too large.
 const MAX_ERROR_BYTES: usize = 2_048;
-/// Upper bounds for the framing of a batch with one record, and of a header.
+/// Upper bounds on the encoding overhead of a single-record batch and of each record header, used to estimate a record's size.
 const BATCH_OVERHEAD_BYTES: usize = 128;
 const HEADER_OVERHEAD_BYTES: usize = 10;
 
@@ -48,7 +48,7 @@ pub(crate) struct Routes {
 impl Routes {
     pub fn new(group: &str, retry_topics: Backoff, dead_letter_suffix: &str) -> Routes {
         let mut delays: Vec<Duration> = Vec::new();
-        // Retries with the same delay share a topic.
+        // Collect the distinct retry delays: each gets one retry topic, which all retries with that delay share.
         while let Some(delay) = retry_topics.delay(delays.len() as u32).filter(|it| delays.last() != Some(it))
         {
             delays.push(delay);
@@ -148,7 +148,8 @@ fn encoded_size(record: &Record) -> usize {
     BATCH_OVERHEAD_BYTES + len(&record.key) + len(&record.value) + headers.sum::<usize>()
 }
 
-/// Which delivery this is, from 1. Old versions of Spring Kafka write the count as one byte.
+/// Reads a record's delivery attempt number from its retry header; 1 if there is none. Also accepts the one-byte form that old versions
+/// of Spring Kafka write.
 pub(crate) fn attempts(record: &ConsumerRecord) -> u32 {
     let count = match record.header(ATTEMPTS) {
         Some(&[count]) => i32::from(count),

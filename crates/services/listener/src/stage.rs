@@ -190,7 +190,7 @@ impl<H: Handler> Stage<H> {
         Ok(())
     }
 
-    /// Waits for the handler calls that are running on these partitions, and starts no others.
+    /// Releases partitions: stops dispatching their records, waits for running handler calls, and commits offsets if `can_commit` is set.
     async fn give_up(&mut self, names: &[TopicPartition], can_commit: bool) -> Result<()> {
         for partition in names.iter().filter_map(|name| self.partitions.get(name)) {
             partition.shared.is_stopping.send_replace(true);

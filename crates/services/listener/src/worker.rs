@@ -1,4 +1,4 @@
-//! Handles the records of a job in order, with retries in place.
+//! Passes a sequence of one partition's records to the listener's handler in order, with blocking retries.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -24,7 +24,7 @@ impl Error {
         move |error| Self::File(path.to_owned(), error)
     }
 
-    /// The failure of one part of a request.
+    /// Wraps a client error that concerns one item of a request, prefixing its message with the item's name, `subject`.
     pub(crate) fn about(subject: impl fmt::Display, error: &headwater_client::Error) -> Self {
         Self::Refused(format!("{subject}: {}", Self::Client(error.clone())))
     }

@@ -10,7 +10,7 @@ use headwater_health::unknown::{Unknown, hidden_topics, probed_view};
 
 use crate::error::{Error, Result, all};
 
-/// Topics in one DescribeConfigs request.
+/// The maximum number of topics in one DescribeConfigs request.
 pub(crate) const TOPICS_PER_REQUEST: usize = 500;
 /// The `config_source` of a setting that is set on the topic itself.
 const TOPIC_SOURCE: i8 = 1;
@@ -127,7 +127,7 @@ pub struct TopicSettings {
 }
 
 impl TopicSettings {
-    /// The named settings, or all, of the topics that still exist.
+    /// Fetches the settings `names` (all if `None`) of each topic, skipping topics that no longer exist.
     pub async fn of(
         admin: &Admin,
         topics: &[String],

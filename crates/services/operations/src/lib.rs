@@ -37,6 +37,6 @@ pub trait Observer {
     /// Shows a message to the user.
     fn say(&mut self, sentence: &str);
 
-    /// `done` of `total` units are finished; `unit` is plural, such as "records".
+    /// Reports the operation's progress: `done` of `total` units are finished. `unit` is a plural noun, such as "records".
     fn progress(&mut self, unit: &str, done: u64, total: u64);
 }

@@ -15,7 +15,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long to wait for replicas to repair damaged ranges from each other. A follower retries every 5 s.
 const REPAIR_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// A topic's partitions and their damage at one moment.
+/// A snapshot of a topic's partition metadata, and of the damaged offset ranges that its brokers report.
 struct TopicDamage {
     view: View,
     report: IntegrityReport,

@@ -28,7 +28,7 @@ const UNKNOWN_TOPIC_ID_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_MARKER_BYTES: usize = 1024;
 
-/// One partition of a cluster.
+/// A handle to one partition's log in a cluster: the partition's name and topic id, and the admin client that accesses it.
 #[derive(Clone, Copy)]
 pub struct PartitionLog<'a> {
     pub runtime: &'a Runtime,
@@ -107,7 +107,7 @@ pub(crate) fn no_data() -> ClientError {
     ClientError::api(ErrorCode::RequestTimedOut, Some("its leader returns no data.".to_owned()))
 }
 
-/// How long a read is retried after this error. A mirror's other partitions wait meanwhile.
+/// How long a partition read is retried after `error`. During mirroring, the retries also delay the other partitions.
 fn retry_timeout(error: &ClientError) -> Duration {
     if error.is(ErrorCode::UnknownTopicId) { UNKNOWN_TOPIC_ID_TIMEOUT } else { RETRY_TIMEOUT }
 }

@@ -60,7 +60,7 @@ pub struct Verdict {
     pub last_copies: Vec<PartitionRange>,
     /// Missing information, because of which stopping the node may break more than is reported.
     pub unknown: Vec<Unknown>,
-    /// The partitions whose only replica is on the node. Waiting does not help them.
+    /// The partitions whose only replica is on the node to be stopped. They go offline with it, however long the stop is delayed.
     pub unreplicated: Vec<TopicPartition>,
 }
 

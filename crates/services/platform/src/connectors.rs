@@ -1,4 +1,4 @@
-//! Derives a report from connectors' statuses, for our own worker and for Java workers alike.
+//! Converts connector statuses to the jobs and problems of a platform report, for both native and Java Connect workers.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,8 @@ use crate::connect::{ConnectorStatus, ExpandedConnector, RunState, RunStatus, SK
 use crate::{Job, JobState, Owned, Problem, ProblemKind, ServiceReport, SubjectKind};
 
 impl ServiceReport {
-    /// Adds a connector's job, group and problems. `topics` are those that its tasks have used.
+    /// Adds a connector to the platform report: its state, input and output topics, consumer group and problems. `topics` are the topics
+    /// that its tasks have used.
     pub fn add_connector(&mut self, connector: &ExpandedConnector, mut topics: BTreeSet<String>) {
         let Some(status) = &connector.status else { return };
         let setting = |name: &str| {

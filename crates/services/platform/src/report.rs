@@ -1,4 +1,4 @@
-//! The state of the platform, as the services of one process see it.
+//! The response to `GET /platform`, in which each service of one process reports its instances, problems, topics, groups and jobs.
 
 use std::collections::BTreeSet;
 

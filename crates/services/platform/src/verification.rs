@@ -52,7 +52,7 @@ pub struct Difference {
     pub columns: Vec<String>,
 }
 
-/// What is wrong with a key in the destination.
+/// How a key in the destination differs from the source in a connector verification: it is missing, is extra, or has a different value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {

@@ -1,4 +1,5 @@
-//! The catalog topic: one partition of commands, each with a key of its own, so that compaction removes none.
+//! The SQL catalog's topic: a single partition that logs each catalog change, called a command. Every record has a unique key, so
+//! compaction removes none.
 //!
 //! Writes use optimistic concurrency, so no leader is needed. Each command has the sequence number at which it was planned. If another
 //! server's command took that number first, all servers skip it, and its writer plans it again.
@@ -20,14 +21,14 @@ use crate::ownership::Owners;
 /// The timeout for one catalog topic operation. It is shorter than the host's request timeout, so that the error response can name the
 /// cause.
 const STEP_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long a statement waits for the end of the topic before it uses the catalog that it has.
+/// How long a SQL statement waits for the catalog topic to be read to its end. After that it uses the local catalog, which may be stale.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A command, as stored in a record value of the catalog topic.
+/// One change to the SQL catalog, with its sequence number, user and statement, as stored in a record value of the catalog topic.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Entry {
-    /// The command's sequence number: the number of commands before it.
+    /// The sequence number of this SQL catalog change: the number of changes before it.
     pub sequence: u64,
     /// A unique value by which the writer of this catalog command learns whether it, or a concurrent command with the same sequence
     /// number, was applied.
@@ -36,7 +37,7 @@ pub(crate) struct Entry {
     /// The topics that the stream's or table's name is authorized to shadow. Absent if it may shadow any topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_hide: Option<Vec<String>>,
-    /// The command's id in `/status`, such as `stream/NAME/create`.
+    /// The ksqlDB command id with which `/status` identifies this statement, such as `stream/NAME/create`.
     pub command_id: String,
     pub message: String,
     pub statement: String,
@@ -137,12 +138,13 @@ impl State {
 pub(crate) struct CatalogLog {
     log: TopicLog,
     state: watch::Receiver<Arc<State>>,
-    /// Serializes this server's commands, so that only commands from different servers can conflict.
+    /// A lock that lets this server write one catalog change at a time, so that only changes from different servers can conflict.
     pub turn: tokio::sync::Mutex<()>,
 }
 
 impl CatalogLog {
-    /// Reads the topic to its end. A missing topic is empty, and the first command creates it.
+    /// Opens the SQL catalog by reading its topic to the end. A missing topic counts as empty, and is created by the first catalog
+    /// change.
     pub(crate) async fn open(context: &Context, topic: &str) -> Result<CatalogLog> {
         let (sender, state) = watch::channel(Arc::<State>::default());
         let builder = context
@@ -180,7 +182,8 @@ impl CatalogLog {
         state.blocked.clone().map_or(Ok(state), |reason| Err(Failure::unavailable(reason)))
     }
 
-    /// Appends a command to the catalog topic. Returns false if another command took its sequence number first.
+    /// Appends a catalog change to the catalog topic. Returns false if a concurrent change took its sequence number first, so that it has
+    /// no effect.
     pub(crate) async fn append(&self, entry: &Entry) -> Result<bool> {
         let value = serde_json::to_vec(entry).expect("an entry has only string keys");
         self.log.write(LogEntry::put(format!("{}-{:016x}", entry.sequence, entry.nonce), value)).await?;

@@ -72,7 +72,7 @@ pub static SQL: Service = Service {
         "/healthcheck",
     ],
     ..Service::new("sql", "/sql", |context| {
-        // Each statement is audited separately, so the HTTP requests are not.
+        // Exempt the HTTP requests from auditing, because each SQL statement in them is audited separately.
         context.exempt_from_audit(|_, _| true);
         rest::router(Server::start(context, spawn_catalog_tasks))
     })

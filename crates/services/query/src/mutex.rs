@@ -1,4 +1,4 @@
-//! Locking that ignores poisoning.
+//! A helper that locks a mutex even if a panic has poisoned it.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -31,7 +31,8 @@ pub(crate) async fn partitions(admin: &SharedAdmin, topic: &str) -> Result<Vec<T
     }
 }
 
-/// One offset for each partition, in their order; -1 if a timestamp is after all records.
+/// Sends ListOffsets, and returns one offset per partition, ordered by partition index. The offset is -1 if a requested timestamp is
+/// after all records.
 pub(crate) async fn list(
     admin: &SharedAdmin,
     partitions: &[TopicPartition],
@@ -44,7 +45,7 @@ pub(crate) async fn list(
     listed.into_iter().map(|(_, listed)| Ok(listed?.offset)).collect()
 }
 
-/// All committed records of a topic.
+/// The offset range of each of the topic's partitions, from the log start offset to the last stable offset.
 pub(crate) async fn ranges(admin: &SharedAdmin, topic: &str) -> Result<Vec<Range>> {
     let partitions = partitions(admin, topic).await?;
     let starts = list(admin, &partitions, OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
@@ -57,10 +58,11 @@ pub(crate) async fn ranges(admin: &SharedAdmin, topic: &str) -> Result<Vec<Range
         .collect())
 }
 
-/// The parts of one topic's ranges that are on the leaders' disks; `None` if nothing else is in them.
+/// Narrows one topic's offset ranges to the records on the leaders' local disks. Returns `None` if no range starts in remote storage, or
+/// if the offset lookup fails.
 pub(crate) async fn local_parts(admin: &SharedAdmin, ranges: &[Range]) -> Option<Vec<Range>> {
     let partitions: Vec<_> = ranges.iter().map(|range| range.partition.clone()).collect();
-    // Brokers before Apache Kafka 3.5 refuse this lookup, and have no tiered storage.
+    // If this lookup fails, treat all records as local: brokers before Kafka 3.5 reject it, and have no tiered storage.
     let starts =
         list(admin, &partitions, OffsetSpec::EarliestLocal, IsolationLevel::ReadCommitted).await.ok()?;
     let pairs = || ranges.iter().zip(&starts);

@@ -11,7 +11,8 @@ pub(crate) struct Ownership {
     pub user: String,
     /// The topics that the stream's or table's name is authorized to shadow; `None` for any topic.
     pub may_hide: Option<Vec<String>>,
-    /// The topics that the owner's SQL statement reads. Like the statement, they are kept after its query is terminated.
+    /// The topics read by the statements that created or replaced this stream or table. Like the statement, they are kept after its query
+    /// is terminated.
     pub read_topics: BTreeSet<String>,
 }
 

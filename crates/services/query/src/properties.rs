@@ -24,7 +24,7 @@ const WITHOUT_EFFECT: &[&str] = &[
     "ksql.suppress.enabled",
 ];
 
-/// The beginnings of ksqlDB's tuning properties. Ignoring them is harmless, but gets a warning.
+/// The name prefixes of ksqlDB tuning properties that are safe to ignore. Setting one only causes a warning.
 const IGNORED: &[&str] = &[
     "ksql.query.pull.",
     "ksql.query.push.v2.",
@@ -113,7 +113,7 @@ pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
     properties
 }
 
-/// The properties that have a value.
+/// Combines the server's settings with the overrides, and returns the SQL properties that then have a value.
 pub(crate) fn effective(settings: &Settings, overrides: &Properties) -> Properties {
     all(settings, overrides).filter_map(|(name, value)| Some((name, value?))).collect()
 }

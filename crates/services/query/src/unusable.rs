@@ -1,4 +1,4 @@
-//! The policy for records that a query cannot use, and a statement's warnings.
+//! Decides whether a query skips or fails on a record that it cannot process, and collects a statement's warnings.
 
 use std::ops::ControlFlow;
 

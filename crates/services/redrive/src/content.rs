@@ -38,7 +38,7 @@ async fn decode(
     let Some((codec, payload)) = schema.codec().ok().and_then(|codec| codec.open(&frame).ok()) else {
         return Ok(None);
     };
-    // Protobuf fields have their declared names, as in the console's filters.
+    // Name the JSON members as the Protobuf schema declares its fields, which is how the console's filters name them.
     let codec = codec.with_options(JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() });
     let (mut json, prefix) = (String::new(), bytes[..bytes.len() - payload.len()].to_vec());
     Ok(codec.to_json(payload, &mut json).is_ok().then_some(Decoded { json, codec, prefix }))

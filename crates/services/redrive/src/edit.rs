@@ -71,7 +71,7 @@ impl Edit {
         Ok(Self(Change::Field(part, names, text.map(json))))
     }
 
-    /// Whether the edit changes the key or the value; `None` for a header.
+    /// Returns the part of the record, key or value, that this edit changes; `None` if it changes a header.
     pub(crate) fn part(&self) -> Option<Part> {
         match self.0 {
             Change::Whole(part, _) | Change::Field(part, ..) => Some(part),

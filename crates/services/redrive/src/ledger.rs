@@ -74,7 +74,7 @@ pub(crate) struct Ledger {
     topic: String,
     key_prefix: String,
     blocks: BTreeMap<BlockId, Block>,
-    /// The key of an entry that this version cannot read.
+    /// The key of an entry in the redrive's progress topic that this Headwater version cannot parse, if there is one.
     unreadable: Option<String>,
     /// The time of the last redrive from an earlier dead-letter topic that had the same name.
     predecessor_sent_ms: Option<i64>,
@@ -170,7 +170,7 @@ impl Ledger {
             as u64
     }
 
-    /// The ledger update that marks these partitions and offsets as resent.
+    /// Builds the update that marks these dead letters, given by partition and offset, as resent in the redrive's stored progress.
     pub fn update(&self, letters: impl Iterator<Item = (i32, i64)>) -> Update {
         let mut blocks = BTreeMap::new();
         for (partition, offset) in letters {

@@ -33,7 +33,7 @@ struct Dialect {
     writer: Writer,
     /// The name prefix of the dead-letter headers that hold the original `topic`, `partition` and `offset`.
     origin: &'static str,
-    /// The headers with the error's type, the most specific first.
+    /// The names of the dead-letter headers that hold the error's type, the most specific first.
     causes: &'static [&'static str],
     messages: &'static [&'static str],
     /// The name prefixes of all headers that this framework adds to a dead letter.
@@ -100,7 +100,7 @@ pub(crate) enum Identity {
     Other,
     /// The record at the source offset may not be the dead letter's original, for this reason.
     Doubtful(&'static str),
-    /// The dead letter identifies its original record only by offset, and nothing contradicts the match.
+    /// The record at the source offset may be the one that failed, but the dead letter has nothing except the offset to confirm that.
     Unverified,
 }
 
@@ -228,7 +228,7 @@ impl<'a> Letter<'a> {
             (Writer::ShareGroup, Some(id)) if id != topic_id.to_string().as_bytes() => {
                 Identity::Doubtful("the source topic was restored or recreated")
             }
-            // If the source record has a later leader epoch than the dead letter's header, its offset was reused after a truncation.
+            // Treat the source record as a different one if its leader epoch is later than the dead letter's: the offset was reused.
             (Writer::ShareGroup, Some(_)) => same_if(
                 dialect
                     .number(self.record, "leader.epoch")

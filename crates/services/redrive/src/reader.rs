@@ -67,7 +67,7 @@ impl Reader {
         found.into_iter().map(|(name, listed)| Ok((name.partition.0, listed?.offset))).collect()
     }
 
-    /// Reads these ranges from now on.
+    /// Assigns the consumer to the partitions of `topic` in `ranges`, and seeks to the start of each offset range.
     #[boxed(Send)]
     pub async fn start(&mut self, topic: &str, ranges: BTreeMap<i32, Range<i64>>) -> Result<()> {
         (self.topic, self.remaining, self.stalled) = (topic.to_owned(), ranges, Duration::ZERO);

@@ -18,7 +18,7 @@ pub struct Progress {
     /// The number of offsets read so far from the dead-letter topic, out of `total_offsets`.
     pub read_offsets: u64,
     pub total_offsets: u64,
-    /// The records in committed transactions.
+    /// The number of redriven records whose transactions have committed.
     pub sent: u64,
 }
 
@@ -113,7 +113,7 @@ pub struct EditExample {
 pub(crate) enum NotSent {
     FilteredOut,
     Skipped(SkipReason, String),
-    /// The run cannot continue.
+    /// The dead letter was not resent because of an error that aborts the whole redrive.
     Failed(Error),
 }
 

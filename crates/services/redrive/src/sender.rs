@@ -96,7 +96,8 @@ impl Sender {
             || self.pending_bytes >= MAX_TRANSACTION_BYTES
     }
 
-    /// Sends the pending records in order. A transaction with a rejected record is aborted and halved until that record is alone.
+    /// Produces the pending records in order, in transactions. If a record is rejected, aborts the transaction and retries each half
+    /// separately, until that record is isolated and can be skipped.
     #[boxed(Send)]
     pub async fn flush(&mut self, ledger: &mut Ledger, report: &mut Report) -> Result<()> {
         let pending = std::mem::take(&mut self.pending);
@@ -166,7 +167,7 @@ impl Sender {
         Ok(None)
     }
 
-    /// Writes tombstones to the ledger's topic.
+    /// Produces `tombstones` in one transaction to the topic that tracks which dead letters were resent.
     #[boxed(Send)]
     pub async fn delete(&mut self, tombstones: Vec<Record>) -> Result<()> {
         if tombstones.is_empty() {

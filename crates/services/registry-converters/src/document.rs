@@ -80,7 +80,7 @@ pub(crate) fn read_connect_metadata(builder: SchemaBuilder, object: &Value) -> S
 /// Bounds the expansion of a schema: a named type is expanded wherever it is used, so a short text can describe a huge tree.
 #[derive(Default)]
 pub(crate) struct Expansion {
-    /// The named types that are being expanded.
+    /// The stack of named types whose definitions are being inlined, used to detect recursion and to limit the depth.
     open: Vec<String>,
     types: usize,
 }

@@ -1,4 +1,4 @@
-//! The names of types and fields in Avro and Protobuf.
+//! Validates and sanitizes Connect schema and field names for use as Avro and Protobuf identifiers.
 
 use headwater_connect_data::{ConnectError, Result};
 

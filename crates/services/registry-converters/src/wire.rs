@@ -18,7 +18,8 @@ pub(crate) fn out_of_range(schema: &Schema) -> ConnectError {
     ConnectError::data(format!("A value is out of the range of {schema}"))
 }
 
-/// The value to write for `schema`: its default in place of null, and of the right type.
+/// Checks that `value` matches `schema`, and returns the value to serialize. Null becomes the schema's default if
+/// `replace_null_with_default` is set.
 pub(crate) fn checked<'a>(value: &'a Value, schema: &'a Schema, options: &Options) -> Result<&'a Value> {
     let value = if options.json.replace_null_with_default { value.or_default(schema) } else { value };
     match value {

@@ -1,4 +1,5 @@
-//! This instance's membership in the group that elects the leader. It joins at the first write.
+//! Leader election among schema registry instances, through a Kafka group. An instance joins the group when it receives its first write
+//! request.
 
 use std::time::Duration;
 

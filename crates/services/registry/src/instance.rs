@@ -28,7 +28,7 @@ const FORWARDED: &str = "x-forward";
 /// The result of a registry write: executed by this instance, or forwarded to the leader.
 pub(crate) enum WriteOutcome<T> {
     Here(T),
-    /// The leader's response.
+    /// The write was forwarded to the registry's leader, which returned this HTTP response.
     Forwarded(Response<Bytes>),
 }
 
@@ -140,7 +140,8 @@ impl Instance {
         Ok(WriteOutcome::Here(decision.response))
     }
 
-    /// The leader's response, or `None` once this instance is the leader.
+    /// Forwards a request to the leader registry instance and returns its response. Returns `None` if this instance is or becomes the
+    /// leader.
     async fn forward_unless_leader(
         &self,
         request: &Request<Bytes>,
@@ -177,7 +178,7 @@ fn current(slot: &RwLock<Option<Arc<Store>>>) -> Option<Arc<Store>> {
     slot.read().unwrap_or_else(PoisonError::into_inner).clone().filter(|store| !store.is_obsolete())
 }
 
-/// The same request to the leader, with the caller's credentials.
+/// Copies an HTTP request, including the caller's credentials, for forwarding to the Schema Registry's leader.
 fn forwarded(request: &Request<Bytes>, leader: &str) -> Result<Request<Bytes>, Failure> {
     let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
     let mut builder =

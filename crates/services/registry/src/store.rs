@@ -1,4 +1,4 @@
-//! The registry's state, following the schemas topic, and writes to that topic.
+//! The Schema Registry's storage: builds the registry's state by consuming the schemas topic, and writes changes to that topic.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
@@ -15,7 +15,8 @@ use tokio::time::Instant;
 
 /// How long one step of reading or writing may take. Shorter than the host's limit for a request, so that the response names the cause.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a request waits for the end of the topic before it uses the state that it has: reads go on while the brokers are down.
+/// How long a request waits to read the schemas topic to its end before it uses the cached state, so that reads keep working while the
+/// brokers are down.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a writer is reused before it fences other writers again. Fencing holds only while the brokers remember its transactional id
 /// and producer id, by default for days.
@@ -95,7 +96,8 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    /// Reads the topic to its end. A missing topic is empty, and the first write creates it.
+    /// Opens the registry's store by reading the schemas topic to its end. A missing topic counts as empty, and the first write creates
+    /// it.
     pub(crate) async fn open(context: &Context) -> Result<Self> {
         let settings = context.settings();
         let level = settings

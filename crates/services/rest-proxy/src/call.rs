@@ -17,7 +17,7 @@ use crate::instances::Instances;
 /// The most records in one produce request. It bounds the memory for their results.
 pub(crate) const MAX_RECORDS: usize = 50_000;
 
-/// All but the unreserved characters of RFC 3986.
+/// The characters that are percent-encoded in URLs: all except the unreserved characters of RFC 3986.
 const RESERVED: &percent_encoding::AsciiSet =
     &percent_encoding::NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
@@ -145,8 +145,8 @@ impl Call {
             };
         let mut results = Vec::with_capacity(records.len());
         let mut records = records.into_iter();
-        // Each queued record waits for a missing topic in turn, and could be written long after the response. So records are sent
-        // one at a time until the topic is known to exist.
+        // Send records one at a time until the topic is known to exist. If all were queued, each would wait for a missing topic in turn,
+        // and could be written long after the HTTP response.
         let mut topic_exists = records.len() > 1 && self.admin()?.describe_topic(topic).await.is_ok();
         while !topic_exists && let Some(record) = records.next() {
             let result = acknowledged(enqueue(&producer, partitions, record).await).await;

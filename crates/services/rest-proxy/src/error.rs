@@ -8,7 +8,7 @@ use serde::Serialize;
 
 pub(crate) type Result<T> = std::result::Result<T, Error>;
 
-/// The value is the `error_code`. Its first three digits are the HTTP status.
+/// The kinds of REST Proxy error. Each variant's value is the response's `error_code`, whose first three digits are the HTTP status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(into = "u16")]
 pub(crate) enum ErrorKind {

@@ -1,4 +1,4 @@
-//! Between JSON and the records of any schema, for tools that have no Rust type for them.
+//! Converts between JSON and serialized keys or values of any registered schema, for tools that have no Rust type for the data.
 
 use std::sync::Arc;
 
@@ -84,7 +84,8 @@ pub enum IdPlacement {
     /// The schema id precedes the key or value.
     #[default]
     Prefix,
-    /// The GUID, in the header `__key_schema_id` or `__value_schema_id`. This needs a registry of version 8.
+    /// The record carries its schema's GUID in the header `__key_schema_id` or `__value_schema_id`. This requires Schema Registry
+    /// version 8.
     Header,
 }
 
@@ -117,7 +118,7 @@ impl Encoder {
         Ok(Self { prefix: codec.prefix(id), codec, placement, header: header_name(part) })
     }
 
-    /// The codec of the records.
+    /// Returns the schema-specific codec with which this encoder serializes records.
     pub fn codec(&self) -> &RecordCodec {
         &self.codec
     }

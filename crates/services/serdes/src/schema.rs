@@ -1,4 +1,4 @@
-//! Schemas as text, and parsed together with their references.
+//! The two forms of a registry schema: the source text that is sent to the registry, and the parsed schema with its references resolved.
 
 use headwater_schema::{Dependency, RecordCodec, Schema, SchemaType};
 use serde::{Deserialize, Serialize};
@@ -78,7 +78,7 @@ impl ResolvedSchema {
         &self.source
     }
 
-    /// The names and texts of its direct and indirect references.
+    /// The names and texts of the schemas that this schema references, directly or indirectly.
     pub fn dependencies(&self) -> &[(String, String)] {
         &self.dependencies
     }

@@ -218,7 +218,7 @@ impl Application {
     }
 }
 
-/// Runs an instance until it has stopped, and sends its handle once it has passed its checks.
+/// Runs a Streams instance until it stops. After the startup checks, sends the instance's handle or the startup error to `started`.
 async fn run(
     runtime: Runtime,
     topology: Topology,

@@ -61,7 +61,7 @@ pub(crate) struct Listeners {
 /// The source of the Kafka clients' connection settings: the application's properties, or an existing client configuration.
 #[derive(Clone)]
 pub(crate) enum Connection {
-    /// Connects as the properties specify, optionally with credentials given separately.
+    /// The Kafka clients take their connection settings from the application's properties, optionally with separate credentials.
     Properties(Option<Credentials>),
     Base(Box<BaseConfig>),
 }
@@ -162,7 +162,7 @@ impl RemainingProperties {
         found.map(|(key, value)| (key[prefix.len()..].to_owned(), value)).collect()
     }
 
-    /// A setting that may be given, but has only one valid value.
+    /// Consumes the optional setting `key`, and fails if it has any value other than `only`.
     fn fixed(&mut self, key: &str, only: &str) -> Result<()> {
         self.parsed(key, only, |value| (value == only).then_some(())).map(drop)
     }

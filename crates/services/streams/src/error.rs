@@ -38,7 +38,7 @@ pub struct Error {
     code: Option<ErrorCode>,
 }
 
-/// The result of the library's functions.
+/// A `Result` whose error type defaults to the streams library's error.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 impl Error {
@@ -50,7 +50,7 @@ impl Error {
         Error::new(ErrorKind::Stopped, "the application has stopped")
     }
 
-    /// The same error, with what was being done in front of its message.
+    /// Prefixes the error's message with `context`, which describes the operation that failed.
     pub(crate) fn context(self, context: impl fmt::Display) -> Error {
         Error { message: format!("{context}: {}", self.message), ..self }
     }

@@ -1,4 +1,5 @@
-//! Drives the member of one stream thread. It runs on the control thread, so heartbeats go on while user code is busy.
+//! Sends the group heartbeats of one stream thread. This runs on the control thread, so heartbeats continue while the stream thread is
+//! busy in user code.
 
 use std::time::Duration;
 

@@ -21,7 +21,7 @@ use crate::machine::member::{Member, TaskOffsets};
 use crate::metrics::{Metrics, TaskStatus};
 use crate::state::State;
 
-/// The life cycle of an instance.
+/// The lifecycle state of a streams application instance, such as rebalancing, running or stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Status {
@@ -43,7 +43,7 @@ impl Status {
     }
 }
 
-/// The link between a stream thread and its member, which runs on the control thread.
+/// The state and wake-up signals that a stream thread shares with its group member, whose heartbeats run on the control thread.
 pub(crate) struct ThreadLink {
     member: Mutex<Member>,
     pub(crate) wake_thread: Notify,
@@ -77,7 +77,7 @@ pub(crate) struct Instance {
     pub(crate) partition_counts: Mutex<BTreeMap<String, i32>>,
     /// The id of each input partition's topic at this instance's last commit.
     pub(crate) committed_topic_ids: Mutex<BTreeMap<TopicPartition, headwater_client::Uuid>>,
-    /// Committed offsets of repartition topics, before which records have not been deleted yet.
+    /// For each repartition topic partition that awaits purging, the committed offset below which its records can be deleted.
     pub(crate) purgeable: Mutex<BTreeMap<TopicPartition, i64>>,
     /// Idle connections to the query listeners of other instances.
     pub(crate) connections: Mutex<BTreeMap<Endpoint, Vec<Incoming>>>,

@@ -1,4 +1,4 @@
-//! What the cluster knows about topics and offsets, as tasks and global tables need it before they start.
+//! Looks up the topic metadata and offsets that stream tasks and global tables need before they start.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

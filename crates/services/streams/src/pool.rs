@@ -15,7 +15,8 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::state::SharedDatabase;
 
 thread_local! {
-    /// The admin client of a pool's thread, while any instance uses it.
+    /// The admin client shared by the streams instances on this pool thread. The reference is weak, so the client is dropped when no
+    /// instance uses it.
     static ADMIN: RefCell<Weak<Admin>> = const { RefCell::new(Weak::new()) };
 }
 

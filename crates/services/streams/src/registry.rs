@@ -1,4 +1,4 @@
-//! The serializers of a schema registry as formats of topics and stores.
+//! Adapts schema registry serializers for use as the key and value formats of a streams application's topics and state stores.
 
 use headwater_client::typed::{self, AsyncDeserializer, AsyncSerializer};
 use headwater_serdes::block_on;

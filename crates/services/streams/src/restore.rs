@@ -1,4 +1,5 @@
-//! Applies a changelog to a store. A standby task and a global table are restores that do not end.
+//! Restores a state store from its changelog topic. Standby tasks and global tables use the same code, and follow the changelog
+//! indefinitely.
 
 use headwater_client::{Consumer, ErrorKind as ClientErrorKind, TopicPartition};
 use headwater_topology::{Restorer, StoreSpec};
@@ -14,7 +15,7 @@ struct Changelog {
     partition: TopicPartition,
     /// The high watermark when the restore began.
     restore_end: i64,
-    /// The largest end offset that is known.
+    /// The largest end offset seen so far for the changelog partition, from which the restore lag is computed.
     latest_end: i64,
 }
 

@@ -1,4 +1,4 @@
-//! The handle of a started instance.
+//! The handle through which an application monitors and stops a running streams instance.
 
 use std::sync::Arc;
 
@@ -46,7 +46,8 @@ impl Running {
         self.instance.endpoint.as_ref()
     }
 
-    /// Queries of a store with keys of type `K` and values of type `V`. For a windowed store `K` is the key without its window.
+    /// Returns a reader for interactive queries of the store `name`, with key type `K` and value type `V`. For a windowed store, `K` is
+    /// the key without its window.
     ///
     /// # Errors
     /// The topology has no store of this name.
@@ -54,7 +55,7 @@ impl Running {
         self.store(name).map(TableReader::new)
     }
 
-    /// Queries of a store with serialized keys and values.
+    /// Returns a handle for interactive queries of the named state store, with keys and values in serialized form.
     ///
     /// # Errors
     /// The topology has no store of this name.

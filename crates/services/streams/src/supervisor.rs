@@ -21,7 +21,7 @@ const AUTO_CREATE_TIMEOUT_MS: u32 = 10_000;
 /// The brokers' default session timeout, which is also their default minimum.
 const DEFAULT_SESSION_TIMEOUT_MS: u64 = 45_000;
 
-/// An instance that has passed its checks and does not run yet.
+/// A streams application instance that has passed its startup checks but is not running yet.
 pub(crate) struct Prepared {
     pub(crate) instance: Arc<Instance>,
     listener: Option<Listener>,

@@ -13,7 +13,7 @@ use crate::broker::Broker;
 use crate::coordinator::InternalTopic;
 use crate::inter_broker::{InterBrokerSender, InternalProducer};
 
-/// The pause between two rounds of appends.
+/// The pause between writes of buffered events to the audit topic.
 const INTERVAL: Duration = Duration::from_millis(250);
 /// How long appends fail before a warning, and the time between warnings. Shorter failures are part of every failover.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
@@ -22,7 +22,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 
 const TOPIC_SETTINGS: [(&str, &str); 4] = [
     ("cleanup.policy", "delete"),
-    // 90 days.
+    // Keep audit events for up to 90 days.
     ("retention.ms", "7776000000"),
     ("retention.bytes", "1073741824"),
     ("segment.bytes", "67108864"),

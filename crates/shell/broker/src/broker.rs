@@ -39,7 +39,7 @@ pub struct Broker {
     pub cold_reads: IoPool,
     /// Tiered storage, if it is enabled on this broker.
     pub remote: Option<Arc<RemoteLogManager>>,
-    /// Blocks of producer ids.
+    /// Allocates producer ids from the blocks that the controller assigns to this broker.
     pub producer_ids: ProducerIds,
     /// Groups and committed offsets.
     pub groups: Arc<GroupCoordinators>,

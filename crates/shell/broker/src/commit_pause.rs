@@ -15,7 +15,8 @@ pub(crate) struct CommitPause {
 }
 
 impl CommitPause {
-    /// Replaces the current pause. A duration of 0 ends it.
+    /// Pauses transaction commits for `duration_ms`, at most `MAX_PAUSE_MS`, replacing any current pause. A duration of 0 resumes
+    /// commits.
     pub(crate) fn set(&self, now: Tick, duration_ms: i64) {
         self.until_ms
             .store(now.as_millis() + duration_ms.clamp(0, MAX_PAUSE_MS).cast_unsigned(), Ordering::Relaxed);

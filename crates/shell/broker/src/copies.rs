@@ -12,9 +12,9 @@ use headwater_runtime::sync::lock;
 use crate::live_config::LiveConfig;
 
 pub(crate) struct ReplicationTraffic {
-    /// Traffic sent to followers.
+    /// The byte counter and throttle for replication traffic that this broker sends to followers.
     pub(crate) sent: Direction,
-    /// Traffic received from leaders.
+    /// The replication traffic that this broker fetches as a follower, to which the follower throttle rate applies.
     pub(crate) received: Direction,
     /// Replicas that joined the ISR of a partition that this broker leads.
     pub(crate) isr_expands: Counter,
@@ -22,7 +22,7 @@ pub(crate) struct ReplicationTraffic {
     pub(crate) isr_shrinks: Counter,
 }
 
-/// Replication traffic in one direction.
+/// The byte counter and the throttle for either inbound or outbound replication traffic.
 pub(crate) struct Direction {
     runtime: Runtime,
     config: Arc<LiveConfig>,

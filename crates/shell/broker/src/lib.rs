@@ -1,4 +1,4 @@
-//! The node: connections, APIs, coordinators, quorum driver, start and stop.
+//! The Kafka server: client connections, API handlers, coordinators, the metadata quorum task, and node startup and shutdown.
 //!
 //! ```text
 //! produce  connection → api/produce → partition (check, log append) ─ack=1→ response
@@ -74,8 +74,9 @@
 //! Start: lock and read directories → bind listeners → controller listeners accept → load metadata, until the node leads the quorum or has caught up →
 //! open logs → register and unfence the broker (new leader epochs) → broker listeners accept.
 //!
-//! Stop: followers catch up → no more requests → controlled shutdown → close logs, write checkpoints → close the quorum → write `.kafka_cleanshutdown` in
-//! each directory whose logs could all be opened. Without that file, the next start checks each log after its recovery point.
+//! At shutdown, a node lets its followers catch up, stops accepting requests, runs the controlled shutdown, closes its logs and writes
+//! checkpoints, and closes the quorum. It then writes `.kafka_cleanshutdown` in each directory whose logs could all be opened. Without
+//! that file, the next start checks each log from its recovery point on.
 
 pub mod api;
 mod audit;

@@ -104,7 +104,8 @@ pub struct LogLevels {
 }
 
 impl LogLevels {
-    /// The explicitly set levels, plus those derived from them for the storage loggers.
+    /// The log level of each logger that has one set. A level for a `headwater_broker` logger also applies to the matching
+    /// `headwater_storage` logger, unless that has its own.
     #[must_use]
     pub fn rules(&self) -> BTreeMap<String, LogLevel> {
         let of_storage = self.own.iter().filter_map(|(name, level)| {
@@ -175,7 +176,7 @@ impl Loggers {
         all
     }
 
-    /// Gives a logger a level, or takes it away so that it inherits. The root always has one.
+    /// Sets a logger's level. `None` makes the logger inherit its level, and has no effect on the root logger.
     pub fn set(&self, logger: &str, level: Option<LogLevel>) {
         let mut state = self.state();
         match level {

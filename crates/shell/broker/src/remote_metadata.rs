@@ -17,7 +17,8 @@ use crate::shared_server::SharedServer;
 pub(crate) struct RemoteMetadataTopic {
     server: Arc<SharedServer>,
     partitions: Arc<PartitionTable>,
-    /// Reads have their own connections, so that they do not wait for the commit of an earlier append.
+    /// Sends the requests that read the remote log metadata topic. It has its own connections, so that reads do not wait for the commit
+    /// of an earlier append.
     reads: InterBrokerSender,
     appends: InterBrokerSender,
     /// Lets one task at a time create the topic.

@@ -79,7 +79,7 @@ pub(crate) struct Installed {
     waiting_bytes: Permits,
     /// Requests that the task which reads the schemas topic catch up with the log end.
     catch_ups: mpsc::Sender<CatchUp>,
-    /// The schemas topic has been read to its end once.
+    /// Whether the schema validator has finished its initial read of the schemas topic.
     pub(crate) is_loaded: AtomicBool,
 }
 

@@ -102,7 +102,7 @@ impl Follower {
     }
 }
 
-/// Applies the records from an offset on, and returns the offset after them, which is above `from`.
+/// Passes the schemas topic records at or after `from` to the schema validator. Returns the next offset to read, which is above `from`.
 fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<Offset, String> {
     let (mut scratch, mut space, mut next) = (Scratch::new(), Vec::new(), from);
     let damaged = |error: &dyn std::fmt::Display| format!("a batch after offset {from} is damaged: {error}");

@@ -44,14 +44,15 @@ pub struct Limits {
     pub auto_create_topics: bool,
     /// `connections.max.idle.ms`; zero or less is never.
     pub idle_ms: i64,
-    /// `max.connections.per.ip.overrides`, names resolved; they change while the node runs.
+    /// The per-address connection limits from `max.connections.per.ip.overrides`, with host names resolved. They can change while the
+    /// node runs.
     pub max_connections_overrides: ArcSwap<BTreeMap<IpAddr, usize>>,
     /// `headwater.faults`: the fault injection rules.
     pub faults: Faults,
 }
 
 impl Limits {
-    /// Most connections from one address.
+    /// Returns the connection limit for an IP address: its override if it has one, otherwise `max.connections.per.ip`.
     #[must_use]
     pub fn connections_from(&self, address: IpAddr, config: &NodeConfig) -> usize {
         let limit = self.max_connections_overrides.load().get(&address.to_canonical()).copied();
@@ -67,7 +68,7 @@ pub struct SharedServer {
     /// The runtime backend.
     pub runtime: Runtime,
     pub node_id: NodeId,
-    /// `cluster.id`.
+    /// The id of the cluster that this node belongs to (`cluster.id`).
     pub cluster_id: String,
     /// The effective configuration.
     pub config: Arc<LiveConfig>,

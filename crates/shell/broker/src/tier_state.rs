@@ -5,20 +5,20 @@ use headwater_storage::partition::Partition;
 
 use crate::broker::Broker;
 
-/// The kinds of problems, as metric labels and in the tier report.
+/// The names of the kinds of tiered storage problems, as they appear in metric labels and in the broker's tiered storage report.
 pub(crate) const PROBLEM_KINDS: [&str; 6] = ["copy", "delete", "read", "retention", "gap", "disabled"];
-/// A store's error can contain a whole HTTP response.
+/// The maximum length of an error message in a replica's tiered storage status. Object store errors can contain a whole HTTP response.
 const MAX_CAUSE_CHARS: usize = 400;
 
 pub(crate) struct TierState {
-    /// `None` until the broker has read the replica's remote log metadata.
+    /// The size and copy lag of the replica's remote log; `None` until the broker has read its remote log metadata.
     pub(crate) remote: Option<ReplicaStatus>,
-    /// The kind and the cause of each problem.
+    /// The current tiered storage problems, each with its kind, such as `copy` or `read`, and its cause.
     pub(crate) problems: Vec<(&'static str, String)>,
 }
 
 impl TierState {
-    /// `None` if the replica's topic is not tiered.
+    /// Returns a replica's tiered storage status and problems; `None` if its topic is not tiered.
     pub(crate) fn of(broker: &Broker, partition: &Partition) -> Option<Self> {
         if !partition.settings().tier.is_enabled {
             return None;

@@ -142,7 +142,7 @@ impl Error {
         self
     }
 
-    /// Copies the cause of `other`.
+    /// Returns this error with its underlying cause replaced by that of the error `other`.
     #[must_use]
     pub(crate) fn caused_as(mut self, other: &Error) -> Error {
         self.cause.clone_from(&other.cause);
@@ -209,7 +209,7 @@ impl Error {
     /// The error's cause has the details.
     #[must_use]
     pub fn is_handshake_failure(&self) -> bool {
-        // Not a reason: a program can build this error with `Error::new` and Kafka's message.
+        // Identify the error by its message, because an application can also build it with `Error::new` and Kafka's message.
         self.kind == ErrorKind::Config && self.message == HANDSHAKE_FAILED
     }
 

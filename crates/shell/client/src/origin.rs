@@ -1,4 +1,5 @@
-//! The topics that an exact copy was made from, as stored in its setting `headwater.copy.origin`.
+//! The topic setting `headwater.copy.origin`, which lists the topics from which a restored or mirrored topic was copied with its offsets
+//! preserved.
 
 use std::fmt;
 

@@ -61,7 +61,8 @@ pub(crate) struct LogBounds {
     pub(crate) topic_id: Uuid,
     pub(crate) start_offset: i64,
     pub(crate) end_offset: i64,
-    /// The log's last epoch up to the position's, and the end offset of that epoch (KIP-320).
+    /// The log's largest leader epoch that is not above the consumer position's epoch, and that epoch's end offset. It is used to detect
+    /// truncation (KIP-320).
     pub(crate) epoch_end: Option<(i32, i64)>,
     /// If this log is an offset-preserving copy of the topic that the consumer's position came from: the offset up to which records were
     /// copied.

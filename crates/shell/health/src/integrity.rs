@@ -111,7 +111,7 @@ impl IntegrityReport {
     }
 }
 
-/// Requests the report that a reserved topic name selects, over any connection.
+/// Requests a Headwater-specific report from any broker, by sending DescribeLogDirs for the reserved topic name `topic`.
 pub(crate) async fn sections_of_any_broker(admin: &Admin, topic: &str) -> Result<Vec<DescribeLogDirsResult>> {
     let topics = Some(vec![DescribableLogDirTopic { topic: topic.to_owned(), partitions: vec![0] }]);
     let response = admin.call(&Target::Any, &DescribeLogDirsRequest { topics }).await?;

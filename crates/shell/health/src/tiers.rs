@@ -12,12 +12,12 @@ use crate::integrity::sections_of_any_broker;
 use crate::unknown::Unknown;
 use crate::words::{nodes, things};
 
-/// The tier reports of some brokers.
+/// The tiered storage status collected from brokers: the state of each tiered replica, and the problems that they report.
 #[derive(Clone, Debug, Default)]
 pub struct TierReport {
     /// The tiered replicas, by partition and broker.
     pub replicas: BTreeMap<(TopicPartition, i32), TieredReplica>,
-    /// One entry for each kind of problem.
+    /// The tiered storage problems that the brokers reported, grouped into one entry per kind.
     pub problems: Vec<TierProblem>,
 }
 
@@ -28,8 +28,8 @@ pub struct TieredReplica {
     pub sizes: TierSizes,
 }
 
-/// A copied segment counts in both tiers until local retention deletes it. A size is `None` if the broker has not read the remote
-/// log metadata.
+/// The local size, remote size and copy lag of tiered logs, in bytes. An uploaded segment counts in both tiers until local retention
+/// deletes it. A size is `None` if the broker has not read the remote log metadata.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TierSizes {
     pub local_bytes: u64,
@@ -38,20 +38,21 @@ pub struct TierSizes {
     pub copy_lag_bytes: Option<u64>,
 }
 
-/// The replicas that have one kind of problem.
+/// One kind of tiered storage problem, with the number of affected replicas, their brokers, and an example.
 #[derive(Clone, Debug, Default)]
 pub struct TierProblem {
-    /// `copy`, `delete`, `read`, `retention`, `gap`, `disabled`, or a kind of a later release.
+    /// The kind of tiered storage problem: `copy`, `delete`, `read`, `retention`, `gap`, `disabled`, or one added by a later release.
     pub kind: String,
     pub replicas: u64,
-    /// Empty if the problem was read from metrics.
+    /// The ids of the brokers that have this tiered storage problem; empty if the problem was read from metrics.
     pub brokers: Vec<i32>,
-    /// The first replica's partition and error.
+    /// An example of the problem: the partition and error message of the first affected replica.
     pub example: String,
 }
 
 impl TierProblem {
-    /// A clause without a capital or a full stop.
+    /// Describes the tiered storage problem and the affected replicas. The text has no initial capital or full stop, so that it can be
+    /// part of a sentence.
     pub fn summary(&self) -> String {
         let what = match self.kind.as_str() {
             "copy" => "copies to remote storage fail",
@@ -69,12 +70,12 @@ impl TierProblem {
 }
 
 impl TierReport {
-    /// The partition whose presence in a DescribeLogDirs request asks for the report.
+    /// The reserved topic partition that a client lists in a DescribeLogDirs request to get the broker's tiered storage report.
     pub fn request_marker() -> TopicPartition {
         TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
     }
 
-    /// Requests the reports of these brokers. It needs DESCRIBE on the cluster.
+    /// Requests the tiered storage status of `brokers` with DescribeLogDirs, which requires DESCRIBE on the cluster.
     pub async fn of(admin: &Admin, brokers: &[i32]) -> Result<Self> {
         let (mut report, requested) = (Self::default(), [Self::request_marker()]);
         for (broker, sections) in admin.describe_log_dirs(brokers, Some(requested.as_slice())).await {
@@ -90,7 +91,8 @@ impl TierReport {
         Ok(report)
     }
 
-    /// Adds a broker's response. Real log directories are ignored.
+    /// Adds the tiered storage sizes and problems that a broker reports as extra entries in its DescribeLogDirs response. Entries for
+    /// real log directories are ignored.
     pub fn add(&mut self, broker: i32, sections: &[DescribeLogDirsResult]) {
         for section in sections {
             let title = section.log_dir.as_str();
@@ -136,7 +138,8 @@ impl TierReport {
         }
     }
 
-    /// The sum over the leaders of the tiered partitions; `None` if no leader has reported one.
+    /// Sums the local, remote and not yet uploaded bytes over the leader replicas of all tiered partitions; `None` if no leader has
+    /// reported its sizes.
     pub fn total(&self, view: &View) -> Option<TierSizes> {
         let leaders =
             view.partitions.iter().filter_map(|it| self.replicas.get(&(it.name.clone(), it.leader)));
@@ -148,7 +151,7 @@ impl TierReport {
         })
     }
 
-    /// The finding for replicas whose remote log is not known.
+    /// Returns a health finding with the number of replicas whose remote log size is unknown, if there are any.
     pub fn unknown(&self) -> Option<Unknown> {
         Unknown::unread_remote_logs(
             self.replicas.values().filter(|it| it.sizes.remote_bytes.is_none()).count() as u64,

@@ -58,7 +58,8 @@ impl fmt::Display for Unknown {
 }
 
 impl Unknown {
-    /// The finding for a failed request of an [`IntegrityReport`](crate::IntegrityReport).
+    /// Reports that the replicas could not be checked for damage, because the request for an [`IntegrityReport`](crate::IntegrityReport)
+    /// failed with `error`.
     pub fn unchecked_replicas(error: &Error) -> Self {
         Self::UncheckedReplicas(match error.is(ErrorCode::ClusterAuthorizationFailed) {
             true => LACKS_CLUSTER_DESCRIBE.to_owned(),
@@ -66,7 +67,8 @@ impl Unknown {
         })
     }
 
-    /// The finding for this many tiered replicas whose remote log is not known; `None` for 0.
+    /// Reports that the tiered storage state of `replicas` replicas is unknown, because their remote log metadata has not been read.
+    /// Returns `None` for 0 replicas.
     pub fn unread_remote_logs(replicas: u64) -> Option<Self> {
         (replicas > 0).then(|| {
             Self::UncheckedTiers(format!(

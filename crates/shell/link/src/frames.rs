@@ -4,7 +4,7 @@ use crate::error::{LinkError, LinkErrorKind, Result};
 
 /// The size of a frame's length prefix, in bytes.
 const PREFIX: usize = 4;
-/// The read size while the frame's size is unknown.
+/// How many bytes to read from the socket while the next frame's length is still unknown.
 const SMALL_READ: usize = 16 << 10;
 /// The maximum read size, so that memory grows with the bytes received, not with the declared length.
 const LARGE_READ: usize = 1 << 20;
@@ -23,7 +23,7 @@ impl Frames {
         Frames { buffer: Vec::new(), limit }
     }
 
-    /// The buffer to append to, and the maximum number of bytes to append.
+    /// Returns the receive buffer for the next socket read, and the maximum number of bytes that the read should append to it.
     pub fn buffer(&mut self) -> (&mut Vec<u8>, usize) {
         let wanted = match self.length() {
             Some(length) => (PREFIX + length).saturating_sub(self.buffer.len()),

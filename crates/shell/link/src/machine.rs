@@ -103,7 +103,7 @@ const NEGOTIATION: u64 = u64::MAX;
 const LOGIN: u64 = u64::MAX - 1;
 
 impl ConnectionMachine {
-    /// A connection that was just opened.
+    /// Creates the protocol state for a newly opened connection, before version negotiation and authentication.
     #[must_use]
     pub fn new(client_id: &str) -> ConnectionMachine {
         ConnectionMachine {
@@ -479,7 +479,7 @@ mod tests {
             panic!("the first answer")
         };
         assert_eq!(body, 9);
-        // The second response has a wrong correlation id.
+        // A response with the wrong correlation id must be rejected as a protocol error.
         let wrong = frame(ApiKey::Metadata, 12, 5, &empty, 12);
         assert_eq!(machine.received(&wrong).expect_err("wrong number").kind, LinkErrorKind::Protocol);
         assert_eq!(machine.received(&answer).expect_err("nothing asked").kind, LinkErrorKind::Protocol);

@@ -8,7 +8,7 @@ use headwater_runtime::sync::oneshot;
 use crate::error::Result;
 use crate::machine::Outgoing;
 
-/// Bytes of a request that the sender keeps until the response arrives.
+/// A reference-counted part of a request, which is sent without being copied. The sender keeps its reference until the response arrives.
 pub type SharedBytes = Rc<Vec<u8>>;
 
 /// An entry of the write queue.

@@ -89,7 +89,7 @@ fn frame_of(key: ApiKey, version: i16, id: i32, body: &impl Message) -> Vec<u8> 
     writer.into_bytes()
 }
 
-/// Runs a test as a client of a server.
+/// Starts a simulated mock server, and runs `test` with the server's address and the requests that it receives.
 fn with_server<F>(answered: usize, test: impl FnOnce(Runtime, HostPort, ReceivedRequests) -> F)
 where
     F: Future<Output = ()> + 'static,

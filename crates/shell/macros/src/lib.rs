@@ -1,8 +1,8 @@
 //! [`macro@boxed`] compiles an `async fn` once, in the crate that defines it.
 //!
-//! rustc generates the state machine of an `async fn` in every crate that polls it, together with the state machines of all functions
-//! that it awaits. A `dyn Future` ends that chain. `async-trait` and `async-recursion` also box futures, but they change the
-//! function's signature, and the client's signatures are released.
+//! Without boxing, rustc compiles an `async fn`'s state machine, and those of all functions that it awaits, again in every crate that
+//! polls it. A `dyn Future` avoids that. `async-trait` and `async-recursion` also box futures, but they change function signatures, which
+//! would break the client's released API.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};

@@ -72,7 +72,8 @@ async fn ask(runtime: &Runtime, provider: &HttpEndpoint, form: Option<&Form>) ->
     }
 }
 
-/// Reports only the status and the RFC 6749 error code, because the rest of the response may echo the request.
+/// Converts the identity provider's error response to a failure. It reports only the HTTP status and the RFC 6749 error code, because the
+/// rest of the response may echo the request.
 fn refused(status: u16, body: &[u8]) -> Failure {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
     let code =

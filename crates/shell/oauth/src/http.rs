@@ -21,7 +21,7 @@ pub(crate) const MAX_BYTES: usize = 1 << 20;
 /// The maximum size of a request head, and of a single read.
 const CHUNK_BYTES: usize = 16 << 10;
 
-/// The form of a POST request.
+/// The form body and optional `Authorization` header of a POST request to the identity provider.
 pub(crate) struct Form {
     pub(crate) authorization: Option<String>,
     pub(crate) body: String,

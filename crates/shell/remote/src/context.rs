@@ -43,7 +43,8 @@ pub(crate) struct Context {
     pub(crate) runtime: Runtime,
     pub(crate) storage: Arc<Storage>,
     pub(crate) metadata: Metadata,
-    /// Threads that read whole segments. Downloads have their own, so that they do not wait for those.
+    /// The I/O threads that read local segments for upload to remote storage. Downloads use separate threads, so that they do not wait
+    /// for these long reads.
     pub(crate) copy_threads: IoPool,
     pub(crate) read_threads: IoPool,
     /// Limits the concurrent uploads and deletions, and so the memory of the uploads' buffers.

@@ -35,7 +35,7 @@ pub enum RemoteError {
 }
 
 impl RemoteError {
-    /// Whether requests for other objects may succeed, for example because only this one is locked.
+    /// Whether the object store error may affect only one object, for example a locked one, so that requests for others may succeed.
     pub(crate) fn may_concern_one_object(&self) -> bool {
         matches!(self, Self::Store { cause: StoreError::Failed(_), .. })
     }

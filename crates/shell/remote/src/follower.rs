@@ -19,9 +19,9 @@ use crate::error::RemoteError;
 use crate::segments::{get_indexes, invalid};
 use crate::store::StoreError;
 
-/// A follower's requests to the leader of a partition. An error is the text of its cause.
+/// The offset and leader epoch lookups that a follower of a tiered partition sends to its leader. Errors are returned as message strings.
 pub trait LeaderLog {
-    /// From the leader's log start offset to its local start offset.
+    /// Requests the offset range that the leader has only in remote storage: from its log start offset to its local log start offset.
     fn remote_only(&mut self) -> LocalBoxFuture<'_, Result<Range<Offset>, String>>;
 
     /// The response to OffsetForLeaderEpoch.
@@ -31,7 +31,8 @@ pub trait LeaderLog {
     ) -> LocalBoxFuture<'_, Result<(LeaderEpoch, Offset), String>>;
 }
 
-/// Selects a remote segment that ends within the leader's local log, and downloads the state at its end.
+/// Prepares a follower to skip tiered records: selects a remote segment that ends within the leader's local log, and downloads the leader
+/// epochs and producer state as of its end.
 pub(crate) async fn find_prefix(
     context: &Context,
     partition: &Partition,

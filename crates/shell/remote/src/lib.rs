@@ -12,8 +12,8 @@
 //! - A failed remote read is a retriable error, never OFFSET_OUT_OF_RANGE, which would make a consumer skip.
 //! - Objects never change, so the store needs no conditional writes, and the broker never lists it.
 //!
-//! The tasks run on the control core, and checksums and disk reads on this crate's own threads. The broker supplies the metadata topic
-//! ([`MetadataTopic`]), and the binary the [`ObjectStore`].
+//! Tiered storage tasks run on the control core, with checksums and disk reads on this crate's own threads. The broker provides access to
+//! the metadata topic ([`MetadataTopic`]), and the executable provides the [`ObjectStore`].
 
 mod context;
 mod error;
@@ -120,7 +120,7 @@ impl RemoteLogManager {
         }
     }
 
-    /// Searches both tiers of a partition that this broker leads.
+    /// Looks up an offset by timestamp in the remote and local segments of a partition that this broker leads.
     ///
     /// # Errors
     /// REQUEST_TIMED_OUT after `timeout`, by default `remote.list.offsets.request.timeout.ms`. KAFKA_STORAGE_ERROR if the store fails.

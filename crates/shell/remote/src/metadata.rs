@@ -17,7 +17,7 @@ use crate::error::RemoteError;
 
 /// The broker's access to the metadata topic. Each call makes one attempt with a time limit.
 pub trait MetadataTopic: Send + Sync {
-    /// The topic's id and partition count. Creates the topic if it does not exist.
+    /// Returns the id and partition count of the remote log metadata topic, creating the topic if it does not exist.
     fn locate(&self) -> LocalBoxFuture<'_, Result<(Uuid, usize), ErrorCode>>;
 
     /// The offsets of a partition's committed records from `from` on. The range ends below `from` if the log was truncated.
@@ -27,7 +27,7 @@ pub trait MetadataTopic: Send + Sync {
         from: Offset,
     ) -> LocalBoxFuture<'_, Result<Range<Offset>, ErrorCode>>;
 
-    /// Committed batches, from the one with offset `from` on.
+    /// Reads committed batches from a partition of the remote log metadata topic, starting with the batch that contains offset `from`.
     fn read(
         &self,
         partition: TopicIdPartition,
@@ -42,7 +42,7 @@ pub trait MetadataTopic: Send + Sync {
     ) -> LocalBoxFuture<'_, Result<(), ErrorCode>>;
 }
 
-/// The replay of one partition of the metadata topic.
+/// The state replayed from one partition of the remote log metadata topic.
 struct Shard {
     /// Lets one task at a time read the partition.
     turn: Permits,
@@ -170,7 +170,7 @@ impl Replayed {
         from: Offset,
         fetched: &[u8],
     ) -> Result<Offset, ReadFailure> {
-        // Ignore the late job of a cancelled task.
+        // Replay only batches fetched at the expected offset; others come from a cancelled task's job that finished late.
         if from == self.next_offset {
             self.catalog.replay(&mut self.next_offset, fetched).map_err(ReadFailure::Damaged)?;
         }

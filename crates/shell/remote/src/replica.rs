@@ -1,4 +1,4 @@
-//! The remote log of one local replica, and its problems.
+//! The tiered storage state of one local replica: its remote log, its copy lag, and the operations that currently fail.
 
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
@@ -16,10 +16,10 @@ use crate::error::RemoteError;
 /// How long the metadata topic may be unavailable before that is a problem. Shorter outages are part of every start and failover.
 const METADATA_GRACE: Duration = Duration::from_secs(15);
 
-/// The activities of tiered storage that fail independently.
+/// The tiered storage operations whose failures are tracked separately: retention, copying, deletion and reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Activity {
-    /// Reading the metadata topic, and applying retention.
+    /// The tiered storage activity of reading the remote log metadata topic and applying the retention limits.
     Retention,
     Copy,
     Delete,
@@ -34,24 +34,25 @@ pub struct ReplicaStatus {
     /// The size of the log's records in remote storage.
     pub remote_bytes: u64,
     pub remote_segments: u64,
-    /// The copy lag.
+    /// The local log data that has not been copied to remote storage yet.
     pub uncopied: Uncopied,
-    /// The activities whose last attempt failed, with the cause.
+    /// The tiered storage operations, such as copying or deleting, whose last attempt failed for this replica, each with its error.
     pub problems: Vec<(Activity, Arc<RemoteError>)>,
 }
 
-/// A replica's local and remote log at one moment.
+/// A point-in-time view of a replica's local log and of its segments in remote storage.
 pub(crate) struct Tiers {
     pub(crate) local: LogView,
     pub(crate) remote: Arc<RemoteLog>,
     pub(crate) segments: Arc<PartitionSegments>,
     /// The first local offset that is not in remote storage.
     pub(crate) tiered_end: Offset,
-    /// This broker has found the copies of the local records below this offset in its own store.
+    /// The offset below which this broker has confirmed that its local records have copies in its own configured object store.
     pub(crate) confirmed_end: Offset,
 }
 
-/// Fetches that wait for an event. A fetch that has completed is not kept alive.
+/// The delayed Fetch requests to wake when tiered storage makes progress. The references are weak, so a completed fetch is not kept
+/// alive.
 #[derive(Default)]
 pub(crate) struct Waiters(Vec<Weak<ParkedFetch>>);
 
@@ -70,7 +71,8 @@ impl Waiters {
 
 #[derive(Default)]
 struct State {
-    /// The remote log, and the [generation](LogView::generation) of the local log that it matches.
+    /// The replica's view of its remote segments, with the local log's [truncation counter](LogView::generation) at the time that the
+    /// view was built.
     remote: Option<(u64, Arc<RemoteLog>)>,
     confirmed_end: Offset,
     waiters: Waiters,
@@ -95,7 +97,8 @@ impl Replica {
         Self { partition, retention_due: Notify::new(), transfer_due: Notify::new(), state: Mutex::default() }
     }
 
-    /// Matches the metadata, which may be up to `max_age` old, with the local log, and publishes the result to readers.
+    /// Rebuilds the replica's view of its remote log from the local log and the remote segment metadata, which may be up to `max_age`
+    /// old, and publishes the view to readers.
     pub(crate) async fn refresh(&self, context: &Context, max_age: Duration) -> Result<Tiers, RemoteError> {
         let segments = context.metadata.segments(self.partition.id, max_age).await?;
         let mut local = self.view()?;
@@ -126,7 +129,8 @@ impl Replica {
         self.partition.view().ok_or(RemoteError::Outdated)
     }
 
-    /// The remote log that matches `local`. If there is none yet, requests a refresh, which wakes `park`.
+    /// Returns the partition's remote segments, if they were computed for the current generation of the `local` log. Otherwise requests a
+    /// refresh, which wakes the delayed fetch `park`.
     pub(crate) fn remote_log(
         &self,
         local: &LogView,

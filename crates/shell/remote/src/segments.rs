@@ -1,4 +1,4 @@
-//! Transfers the three objects of a remote segment.
+//! Uploads and downloads the objects that make up a remote segment: its records, its indexes and its manifest.
 
 use std::fmt::Display;
 use std::io;
@@ -115,12 +115,14 @@ pub(crate) struct Upload<'a> {
     pub(crate) context: &'a Context,
     pub(crate) segment: &'a RemoteSegment,
     pub(crate) source: &'a ExportedSegment,
-    /// Checked before each write. If it returns false, the upload ends with [`RemoteError::Outdated`].
+    /// Returns whether the segment upload should continue. It is called before each write to the object store; false ends the upload with
+    /// [`RemoteError::Outdated`].
     pub(crate) is_wanted: &'a dyn Fn() -> bool,
 }
 
 impl Upload<'_> {
-    /// Writes the objects, and compares each with its source by reading it back. That does not depend on the store's checksums.
+    /// Uploads the segment's log, indexes and manifest, and verifies each by reading it back, so that verification does not rely on the
+    /// object store's checksums.
     pub(crate) async fn run(&self) -> Result<(), RemoteError> {
         self.put_log().await?;
         self.verify_log().await?;

@@ -12,7 +12,7 @@ struct Context {
     source: io::Error,
 }
 
-/// Adds the operation and its object to an error; the kind stays.
+/// Wraps an I/O error with the name of the failed operation and its target, keeping the error's `ErrorKind`.
 pub(crate) fn context(
     operation: &'static str,
     object: impl Display,

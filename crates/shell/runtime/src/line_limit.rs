@@ -7,7 +7,7 @@ use crate::tick::Tick;
 
 /// The length of a rate-limit window.
 const WINDOW: Duration = Duration::from_secs(1);
-/// The lines allowed per window.
+/// The maximum number of log lines of one kind per rate-limiting interval.
 const LINES: u32 = 5;
 
 #[derive(Debug)]

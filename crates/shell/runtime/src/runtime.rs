@@ -321,7 +321,7 @@ impl Runtime {
         }
     }
 
-    /// Completes once the open files exceed half of their limit. Simulated: never.
+    /// Waits until the process's open files exceed half of their limit. Never completes in the simulation.
     pub async fn files_crowded(&self) {
         match &self.ground {
             Backend::Real(_) => real::disk::files_crowded().await,

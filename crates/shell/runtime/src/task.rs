@@ -22,7 +22,7 @@ struct Shared<T> {
     aborted: bool,
     /// The task that awaits the handle.
     joiner: Option<Wakeup>,
-    /// The task itself, to be woken by an abort.
+    /// The waker of the spawned task, which an abort uses to wake it.
     task: Option<Wakeup>,
 }
 

@@ -8,9 +8,9 @@ pub type LocalBoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 /// An OS signal that asks the process to shut down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signal {
-    /// SIGINT.
+    /// SIGINT, which a terminal sends for Ctrl-C.
     Interrupt,
-    /// SIGTERM.
+    /// SIGTERM, the standard request for a process to terminate.
     Terminate,
     /// SIGHUP: the terminal was closed.
     Hangup,

@@ -17,11 +17,12 @@ const MAX_BYTES: u64 = 1024;
 /// The result of comparing the stored boot ID with the current one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BootStatus {
-    /// No reboot: all writes are in the page cache or on disk.
+    /// The machine has not rebooted since the log directory was last used, so all earlier writes are in the page cache or on disk.
     Running,
     /// The machine has rebooted, so all data that is visible now is on disk.
     Rebooted,
-    /// A boot ID is missing, as after a failed sync and a restart. Visible data may exist only in the page cache, marked clean.
+    /// It is unknown whether the machine has rebooted, because the stored or current boot ID is missing, as after a failed sync and a
+    /// restart. Readable data may then exist only in the page cache, marked clean.
     Unknown,
 }
 
@@ -58,9 +59,9 @@ const RENEWED: &str = ".renewed";
 
 /// Rewrites and syncs the directory entries of all partition directories and their files.
 ///
-/// After a failed directory sync, the kernel may treat unwritten entries as clean, so another sync would succeed without writing them
-/// (as with file pages, which recovery rewrites). Renaming an entry and renaming it back forces a write. A crash in between leaves a
-/// `.renewed` suffix and no boot ID, so the next startup repeats this and restores the name.
+/// Each directory entry is renamed and renamed back, which forces it to be written. After a failed directory sync, the kernel may treat
+/// unwritten entries as clean, so another sync would succeed without writing them (as with file pages, which recovery rewrites). A crash
+/// between the renames leaves a `.renewed` suffix and no boot ID, so the next startup repeats this and restores the name.
 ///
 /// # Errors
 /// I/O errors.

@@ -171,7 +171,7 @@ impl Checkpoints {
         }
         let result = put(Checkpoint::LogStartOffset, disk, &mut written.log_starts, log_starts);
         if result.is_err() {
-            // Requeue the partitions, so that callers waiting for the lock do not assume that their offsets were written.
+            // The checkpoint write failed. Requeue its partitions, so that callers waiting for the lock do not assume it succeeded.
             moved().extend(waiting);
         }
         result

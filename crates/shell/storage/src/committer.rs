@@ -37,24 +37,24 @@ pub trait SyncedLog: Send + Sync {
 /// How soon an append is to be synced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Urgency {
-    /// No request waits for the sync.
+    /// The append's sync can be deferred, because no request waits for it.
     Lazy,
-    /// A request for many partitions waits for the sync.
+    /// The append belongs to a request that writes to many partitions and waits for their syncs.
     Bulk,
-    /// A request waits for the sync.
+    /// The append must be synced as soon as possible, because a request waits for it.
     Urgent,
 }
 
-/// A partition's state in the committer.
+/// Whether a partition has unsynced appends, and whether a disk sync for them is queued or running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncState {
     /// All appends to the partition are synced to disk.
     Clean,
     /// The partition has unsynced appends, but no request waits for them.
     Lazy,
-    /// The partition is in the urgent or the bulk queue.
+    /// The partition is waiting for an fsync, in either the urgent or the bulk sync queue.
     Queued,
-    /// A sync is running and covers all appends.
+    /// A disk sync of the partition is running, and nothing has been appended since it started.
     Syncing,
     /// A sync is running, and records appended since it started need another one.
     SyncingMore {

@@ -43,7 +43,7 @@ pub enum DataError {
     /// An operating system call failed.
     #[error("{0}: {1}")]
     Io(String, #[source] io::Error),
-    /// A file cannot be read or written.
+    /// An operation on a file in this log directory failed.
     #[error("{0}: {1}")]
     Log(String, #[source] LogError),
     /// Another process has locked the directory.

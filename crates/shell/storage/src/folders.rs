@@ -17,8 +17,9 @@ pub fn unique(runtime: &Runtime) -> u128 {
     (u128::from(runtime.random_u64()) << 64) | u128::from(runtime.random_u64())
 }
 
-/// Recovers a log that the node will not serve, before its directory is set aside. The log directory will later get a clean shutdown
-/// marker, which a broker trusts if an operator renames the directory back or starts Apache Kafka here.
+/// Runs crash recovery on a log that the node will not serve, before its directory is renamed out of use. This is needed because the log
+/// directory later gets a clean shutdown marker, which a broker trusts if an operator renames the directory back or starts Apache Kafka
+/// on it.
 pub fn put_in_order(directory: &LogDirectory, name: &TopicPartition, known: &RecoveryHints, now_ms: i64) {
     if known.clean {
         return;

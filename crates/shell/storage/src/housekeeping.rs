@@ -101,7 +101,7 @@ async fn checkpoints(storage: Arc<Storage>, interval: Duration) {
 
 /// Syncs all files of the logs in a directory, and checkpoints their recovery points.
 pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
-    // Startup has finished recovering from any power loss, so the boot ID can be stored.
+    // Store the machine's boot ID in the log directory. This is safe now that startup has recovered from any power loss.
     directory.note_boot(storage.runtime.boot_id().as_deref());
     let partitions = partitions_in(storage, directory);
     for partition in &partitions {

@@ -21,7 +21,7 @@ use headwater_runtime::sync::{Notify, lock};
 use crate::Storage;
 
 const FILE: &str = ".headwater_incarnation";
-/// The read limit for the incarnation mark file; a longer file is invalid.
+/// The maximum size of the file that stores the broker's incarnation id and previous broker epoch; a longer file is invalid.
 const MAX_BYTES: u64 = 256;
 /// The retry delay after the incarnation mark file could not be written, for example on a full disk.
 const WRITE_AGAIN: Duration = Duration::from_secs(5);
@@ -85,7 +85,8 @@ pub(crate) struct IncarnationMarks {
     content: OnceLock<IncarnationMark>,
     /// Incremented whenever the node enters or leaves memory mode, so it is odd while any partition acknowledges records without fsync.
     mode_changes: AtomicU64,
-    /// The state of the incarnation mark files. Locked while they are changed, and only on background threads.
+    /// The state of the files that record this process's incarnation id. Only background threads take the lock, while they change the
+    /// files.
     files: Mutex<Files>,
     left_memory_mode: Notify,
 }
@@ -199,7 +200,7 @@ mod tests {
 
     use super::*;
 
-    /// An incarnation mark file in its first released format.
+    /// The contents of the file that stores a broker's incarnation id and previous broker epoch, in its first released format.
     const VERSION_0: &str = "version=0\nincarnation.id=AAAAAAAAAAAAAAAAAAAABw\nprevious.broker.epoch=12\n";
     const MARK: IncarnationMark = IncarnationMark { incarnation: Uuid(7), previous_epoch: 12 };
 

@@ -1,4 +1,4 @@
-//! The partitions of a node on its log directories.
+//! Partition storage: opens, appends to, reads and maintains the partition logs in a node's log directories.
 //!
 //! ```text
 //! append    partition: check the batch (no lock) → sequence, offsets, one write (lock) → committer syncs → high watermark
@@ -13,8 +13,8 @@
 //! - A partition's offsets are checkpointed before anything relies on them, and removed before its name can be reused.
 //! - This crate does not call the layers above it, except to wake waiters when a partition makes progress.
 //!
-//! Not in this crate: requests, connections, the controller and groups; the operating system and the executor (`runtime`); file formats
-//! (`log`).
+//! This crate does not handle requests, connections, the controller or groups. It uses the `runtime` crate for the operating system and
+//! the executor, and the `log` crate for file formats.
 
 mod boot;
 pub mod checkpoints;

@@ -37,7 +37,7 @@ pub struct Threads {
 pub struct IntegrityCounters {
     /// Bytes that the scrub has verified.
     pub scrubbed_bytes: Counter,
-    /// Complete passes of the scrub.
+    /// The number of completed background checksum scans (scrubs) of the log directory.
     pub scrub_passes: Counter,
     /// Segments that the scrub could not read.
     pub scrub_errors: Counter,
@@ -53,7 +53,7 @@ pub struct IntegrityCounters {
 pub struct LogDirectory {
     /// The directory's configured path.
     pub path: String,
-    /// `directory.id` of its `meta.properties`.
+    /// The log directory's id, from `directory.id` in its `meta.properties`.
     pub id: Uuid,
     /// Access to the directory's files.
     pub disk: Arc<dyn Disk>,
@@ -127,7 +127,7 @@ impl LogDirectory {
         self.replicas.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Decrements the replica count.
+    /// Decrements the number of replicas that this log directory hosts.
     pub fn replica_went(&self) {
         self.replicas.fetch_sub(1, Ordering::Relaxed);
     }

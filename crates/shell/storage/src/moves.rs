@@ -33,7 +33,7 @@ use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, Swapped};
 use crate::throttle::Throttle;
 
-/// The polling interval while waiting for appends or syncs to finish.
+/// How often a move between log directories checks whether pending appends or syncs have finished.
 const REST: Duration = Duration::from_millis(1);
 /// How many times a log directory move checks whether the partition has become idle, before it postpones the switch to the future
 /// replica.
@@ -69,7 +69,7 @@ pub struct Assignment {
 impl Assignment {
     /// Delivers the controller's response to a log directory assignment. An error cancels the replica's move to that directory.
     pub fn answer(self, outcome: Result<(), String>) {
-        // The send fails if the move was cancelled meanwhile, which is harmless.
+        // Ignore a failed send, which only means that the replica's move to the log directory was cancelled meanwhile.
         let _ = self.done.send(outcome);
     }
 }
@@ -86,7 +86,7 @@ pub struct Move {
     over: AtomicBool,
 }
 
-/// Why a move did not complete.
+/// Why a replica's move between log directories did not complete.
 enum Failure {
     /// The move was cancelled, or the node is shutting down.
     Over,

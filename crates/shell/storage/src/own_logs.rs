@@ -8,10 +8,11 @@
 use headwater_log::LogError;
 use headwater_log::disk::{Disk, OpenMode};
 
-/// The name of the marker, an empty file.
+/// The name of the empty file which shows that Headwater, not Apache Kafka, wrote all data after the log directory's recovery points.
 const FILE: &str = ".headwater_logs";
 
-/// Whether the marker file exists.
+/// Whether the log directory has the marker file which records that Headwater, not Apache Kafka, wrote all data after its recovery
+/// points.
 ///
 /// # Errors
 /// I/O errors.
@@ -19,7 +20,8 @@ pub fn are_marked(disk: &dyn Disk) -> Result<bool, LogError> {
     disk.exists(FILE).map_err(failed(FILE))
 }
 
-/// Durably creates the marker file, unless it exists.
+/// Durably creates the marker file which records that Headwater, not Apache Kafka, wrote all data after the log directory's recovery
+/// points. Does nothing if the file exists.
 ///
 /// # Errors
 /// I/O errors.

@@ -1,8 +1,8 @@
 //! The disk reserve: free space in a log directory's file system that records may not use.
 //!
-//! When a disk fills up, records are rejected first. The metadata log, indexes, checkpoints and deletions still have space, so an
-//! administrator can delete data, and the node then resumes automatically. A free space query costs a microsecond; far from the
-//! reserve, one query covers many appends.
+//! When a disk fills up, record appends are rejected first. The reserve leaves space for the metadata log, indexes, checkpoints and
+//! deletions, so an administrator can delete data, after which appends resume automatically. Querying the free space takes about a
+//! microsecond, and is done only once for many appends while plenty is left.
 //!
 //! After a batch is rejected for lack of space, the log directory counts as full until it has room for that batch plus a margin. Its
 //! replicas stay out of their ISRs meanwhile; without the margin they would rejoin and leave with every batch.

@@ -11,7 +11,7 @@ const MAX_PAUSE: Duration = Duration::from_secs(1);
 #[derive(Default)]
 struct Backlog {
     bytes: f64,
-    /// When `bytes` was last updated.
+    /// The time at which the throttle's byte backlog was last updated.
     at: Option<Tick>,
 }
 

@@ -87,7 +87,7 @@ impl Identity {
 /// The names in a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {
-    /// The subject's distinguished name.
+    /// The distinguished name of the certificate's subject.
     pub subject: String,
     /// The subject alternative names.
     pub alternative: BTreeSet<String>,
@@ -98,9 +98,9 @@ pub struct Names {
 pub struct Validity {
     /// The certificate's subject.
     pub subject: String,
-    /// `notBefore`.
+    /// When the certificate becomes valid (X.509 `notBefore`), in milliseconds since 1970.
     pub from_ms: i64,
-    /// `notAfter`.
+    /// When the certificate expires (X.509 `notAfter`), in milliseconds since 1970.
     pub until_ms: i64,
 }
 

@@ -39,7 +39,7 @@ const OF_SYSTEM: [&str; 4] = [
     "/etc/ssl/cert.pem",
 ];
 
-/// A trust store.
+/// The contents of a trust store: the CAs and other certificates against which peers are verified.
 #[derive(Clone, Debug)]
 pub struct Authorities {
     /// The trusted CAs.

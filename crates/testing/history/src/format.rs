@@ -51,11 +51,11 @@ pub enum Step {
 /// The type of a history event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EventKind {
-    /// An operation begins.
+    /// A client starts an operation, whose outcome is not known yet.
     Begin,
     /// Adds steps to an operation that has begun but not yet completed.
     Add,
-    /// The operation succeeded.
+    /// A client operation that began earlier in the history has completed successfully.
     Done,
     /// The operation had no effect.
     Failed,
@@ -87,7 +87,7 @@ pub struct Event {
 }
 
 impl Event {
-    /// Reads a line.
+    /// Parses one line of a recorded test history into an event.
     ///
     /// # Errors
     /// A description of the syntax error.

@@ -9,7 +9,7 @@ use crate::format::{Event, EventKind, Partition, Placed, Step};
 pub enum Outcome {
     /// The operation succeeded.
     Done,
-    /// The operation had no effect.
+    /// The client operation failed and is known to have had no effect.
     Failed,
     /// The operation may have taken effect.
     Unknown,
@@ -18,9 +18,9 @@ pub enum Outcome {
 /// One client operation, from invocation to completion.
 #[derive(Clone, Debug)]
 pub struct Operation {
-    /// The client's number.
+    /// The number that identifies the test client that performed this operation.
     pub client: u32,
-    /// The start time.
+    /// When the client invoked the operation, in milliseconds.
     pub began_ms: u64,
     /// The completion time; `u64::MAX` if the operation never completed.
     pub ended_ms: u64,
@@ -35,7 +35,7 @@ pub struct Operation {
 /// A record that was sent.
 #[derive(Clone, Copy, Debug)]
 pub struct Write {
-    /// The operation, by its index.
+    /// The index in the history of the client operation that sent the record.
     pub operation: usize,
     /// The acknowledged offset, if any.
     pub offset: Option<i64>,
@@ -49,7 +49,7 @@ pub struct History {
     pub writes: BTreeMap<Partition, BTreeMap<u64, Write>>,
     /// The values that `read_committed` consumers received, by partition and offset.
     pub read: BTreeMap<Partition, BTreeMap<i64, BTreeSet<u64>>>,
-    /// The content of each partition in the final read.
+    /// The records that each partition contained when it was read at the end of the test.
     pub logs: BTreeMap<Partition, Vec<Placed>>,
 }
 

@@ -19,7 +19,7 @@ impl Recorder {
         Ok(Self { file, client, transaction: false })
     }
 
-    /// The number of the client.
+    /// The numeric id of the test client whose operations are recorded.
     pub fn client(&self) -> u32 {
         self.client
     }
@@ -30,7 +30,7 @@ impl Recorder {
         self.write(EventKind::Begin, steps);
     }
 
-    /// Records more steps of the open operation, or its outcome.
+    /// Appends one event to the history file: further steps of the client's current operation, or that operation's outcome.
     pub fn write(&mut self, kind: EventKind, steps: Vec<Step>) {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let at_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);

@@ -11,7 +11,7 @@ use crate::Options;
 use crate::corpus::{self, Corpus};
 use crate::wire;
 
-/// Frames per connection.
+/// The number of malformed request frames sent on each test connection.
 const FRAMES: u64 = 4;
 /// Each thread deletes accidentally created topics after this many connections.
 const CLEAN_EVERY: u64 = 2_000;
@@ -36,7 +36,7 @@ pub struct Slow {
     took: Duration,
 }
 
-/// The threshold for slow frames: longer than most wait times that a request can specify.
+/// The time from which the test counts the broker's handling of a frame as slow. It exceeds most wait times that a request can specify.
 const SLOW: Duration = Duration::from_millis(300);
 
 impl Attack {

@@ -26,7 +26,7 @@ const SPECIFICATION: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../types/pr
 /// The topic that malformed records are sent to.
 pub const TARGET: &str = "target";
 
-/// One API in one version.
+/// A kind of request in the test corpus: an API key and a version.
 struct Kind {
     key: ApiKey,
     version: i16,

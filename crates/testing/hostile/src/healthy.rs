@@ -16,7 +16,7 @@ use headwater_records::{BatchBuilder, BatchOptions};
 use crate::corpus;
 use crate::wire;
 
-/// Time between two rounds.
+/// The pause between two rounds of requests by the well-behaved client.
 const PAUSE: Duration = Duration::from_millis(5);
 
 /// The slowest round of produce and fetch.
@@ -26,7 +26,7 @@ pub struct Longest {
     pub produce_ms: f64,
     /// Milliseconds until the record was fetched.
     pub fetch_ms: f64,
-    /// The round's start time; `None` if there was no round.
+    /// The start time of the slowest produce-and-fetch round trip; `None` if there was none.
     pub begun: Option<Instant>,
 }
 
@@ -78,7 +78,8 @@ impl fmt::Display for ClientStats {
     }
 }
 
-/// A running client.
+/// A well-behaved client that produces and fetches on its own thread, and records its latencies and errors while the broker is under
+/// hostile load.
 pub struct Healthy {
     seen: Arc<Mutex<ClientStats>>,
     stopping: Arc<AtomicBool>,

@@ -1,4 +1,4 @@
-//! Valid requests of the largest allowed size.
+//! Stresses a broker with valid requests of the largest allowed size, such as requests for thousands of topics or partitions.
 
 use std::net::TcpStream;
 use std::time::Instant;
@@ -27,7 +27,7 @@ use crate::wire;
 const PARTITIONS: [i32; 2] = [6_000, 9_000];
 /// The number of partitions in one heavy Produce request.
 const WRITTEN: i32 = 3_000;
-/// Topics per request.
+/// The number of topics that each of the test's large requests names.
 const TOPICS: usize = 1_000;
 /// Connections that send the same request concurrently.
 const ASKING: usize = 8;
@@ -59,7 +59,8 @@ const STEPS: [Step; 10] = [
     ("many topics are deleted in one request", |address| delete(address, &names())),
 ];
 
-/// Runs the steps in order. Returns the healthy client's slowest round and its error count.
+/// Runs each heavy-request load step while a well-behaved client produces and fetches. Returns that client's slowest round trip and its
+/// error count.
 pub fn run(address: &str, healthy: &Healthy) -> Result<(Longest, usize), String> {
     let (mut longest, mut errors) = (Longest::default(), 0);
     for (name, step) in STEPS {

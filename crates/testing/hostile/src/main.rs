@@ -45,7 +45,7 @@ use healthy::{ClientStats, Healthy};
 
 /// Threads that send malformed frames.
 const ATTACKERS: usize = 6;
-/// Connections that do nothing.
+/// The number of idle connections that are opened to measure the broker's memory use per connection.
 const IDLE: usize = 1_000;
 /// Connections that announce a large frame and send it very slowly.
 const TRICKLING: usize = 200;

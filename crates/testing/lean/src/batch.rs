@@ -22,14 +22,14 @@ pub struct Shape {
 }
 
 impl Shape {
-    /// One record of 100 bytes.
+    /// The parameters of a minimal benchmark batch: one uncompressed record of 100 bytes.
     pub const ONE: Self = Self { records: 1, size: 100, keys: 0, text: false, codec: Codec::None, seed: 1 };
 }
 
 /// The transactional bit of a batch's attributes.
 const TRANSACTIONAL: i16 = 0x10;
 
-/// Compression by the producer.
+/// The compression codec that the load generator uses for produced batches.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Codec {
     None,
@@ -181,7 +181,7 @@ fn crc32c(bytes: &[u8]) -> u32 {
     !bytes.iter().fold(!0u32, next)
 }
 
-/// A record as it was read.
+/// The offset and value of a fetched record.
 pub struct Record<'a> {
     pub offset: i64,
     pub value: &'a [u8],
@@ -230,7 +230,7 @@ pub fn records<'a>(bytes: &'a [u8], mut each: impl FnMut(&Record<'a>)) -> Result
     Ok(next)
 }
 
-/// Walks the batches in `bytes`: (offset after the last whole batch, records seen, bytes of whole batches).
+/// Scans the complete batches in `bytes`. Returns the offset after the last one, their record count and their total size in bytes.
 pub fn walk(bytes: &[u8]) -> (Option<i64>, u64, usize) {
     let (mut next, mut records, mut at) = (None, 0, 0);
     while bytes.len() - at >= 61 {

@@ -1,4 +1,4 @@
-//! Many members of one group, each with a thread and a connection, as applications have them.
+//! Runs many members of one consumer group for a benchmark. Like real applications, each member has its own thread and connection.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,7 +10,7 @@ use crate::arguments::Arguments;
 use crate::group::{Member, REBALANCE_IN_PROGRESS};
 use crate::modern;
 
-/// Member threads need only a small stack.
+/// The stack size in bytes of each group member's thread, which needs only a small stack.
 const STACK: usize = 128 << 10;
 
 /// The group protocol.
@@ -66,7 +66,7 @@ impl GroupMembers {
         }
     }
 
-    /// Starts `count` more members at once.
+    /// Starts `count` additional consumer group members concurrently.
     pub fn come(&mut self, count: usize) -> Result<(), String> {
         for _ in 0..count {
             let number = self.next;

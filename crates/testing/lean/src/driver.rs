@@ -1,4 +1,4 @@
-//! Small requests on many connections from one thread.
+//! A load generator that sends small requests over many connections from one thread.
 //!
 //! One thread serves all connections, because waking a thread per response would cost the broker, whose send triggers the wakeup, more
 //! than the response itself. At a fixed request rate the thread never sleeps, so that latencies exclude wakeup time.
@@ -30,7 +30,7 @@ pub struct Driver<'a> {
 }
 
 impl<'a> Driver<'a> {
-    /// Creates a driver for open connections.
+    /// Creates the load generator's event loop, and registers the open `connections` with epoll.
     pub fn new(plan: &'a Plan, connections: Vec<Connection>) -> Result<Self, String> {
         let poll = epoll::create(CreateFlags::CLOEXEC).map_err(|error| error.to_string())?;
         for (index, connection) in (0..).zip(&connections) {
@@ -44,7 +44,7 @@ impl<'a> Driver<'a> {
         Ok(Self { plan, lines, poll, latencies: Latencies::default() })
     }
 
-    /// A fixed number of requests in flight on each connection.
+    /// Runs a closed-loop load, which keeps a fixed number of requests in flight on each connection, and returns the latencies.
     pub fn closed_loop(mut self) -> Result<Latencies, String> {
         for index in 0..self.lines.len() {
             for _ in 0..self.plan.in_flight.min(self.plan.share(index)) {

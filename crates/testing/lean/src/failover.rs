@@ -83,7 +83,7 @@ pub fn pauses(given: &Arguments) -> Result<String, String> {
     Ok(longest.iter().enumerate().map(figure).collect::<Vec<_>>().join(" "))
 }
 
-/// A broker that may be down.
+/// A broker that the failover benchmark produces to: its address, and a connection while it is reachable.
 struct Broker {
     address: String,
     connection: Option<Connection>,

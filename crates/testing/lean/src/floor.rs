@@ -35,10 +35,10 @@ struct CachedResponse {
     position: u64,
 }
 
-/// A connection; `None` once it is closed.
+/// A client connection's socket and frame buffer; `None` once the connection is closed.
 type Line = Option<(TcpStream, Frames)>;
 
-/// The connections of one thread.
+/// The connections that one thread serves, with the descriptor on which it polls them.
 struct Share {
     poll: OwnedFd,
     lines: Mutex<Vec<Line>>,

@@ -17,7 +17,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 /// The heartbeat interval in the rebalance benchmark. On average, members notice a rebalance after half of it.
 const HEARTBEAT: Duration = Duration::from_millis(50);
 
-/// How long a coordinator may be loading.
+/// How long the benchmark retries while the group coordinator may still be loading.
 const WARM: Duration = Duration::from_secs(10);
 
 /// A name that is unique across runs.

@@ -1,9 +1,9 @@
 //! The requests of a produce load, and their distribution over connections.
 
-/// Several requests of up to this size fit into a socket buffer; see [`Plan::is_light`].
+/// The largest request size, in bytes, at which several requests fit into a socket buffer; see [`Plan::is_light`].
 const LIGHT: usize = 4 << 10;
 
-/// The requests to send and their pacing.
+/// The Produce requests that the load generator sends, with the number of connections and the send rate or in-flight limit.
 pub struct Plan {
     /// The pre-encoded Produce requests, cycling through the partitions.
     pub frames: Vec<Vec<u8>>,

@@ -15,7 +15,7 @@ use crate::plan::Plan;
 use crate::usage::Usage;
 use crate::wire::{Connection, produce_request, produced};
 
-/// Runs the load and prints its figures.
+/// Runs the produce benchmark and returns its results as text.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let shape = Shape {
         records: given.count("records", 1)?,

@@ -16,7 +16,7 @@ use crate::groups::fresh;
 use crate::modern;
 use crate::wire::{Connection, produce_request, produced};
 
-/// The phases in order; the first is the baseline.
+/// The names of the benchmark's load phases, in execution order. The first, `quiet`, gives the baseline latency.
 const PHASES: [&str; 7] = ["quiet", "groups", "joins", "describe", "comes", "leaves", "ends"];
 const EVERY: Duration = Duration::from_millis(5);
 const PATIENCE: Duration = Duration::from_secs(300);
@@ -68,7 +68,8 @@ impl HealthyClients {
     }
 }
 
-/// The request loop of a healthy client.
+/// Runs a well-behaved client that periodically sends a heartbeat and a Produce request, and records their worst latencies in each
+/// benchmark phase.
 fn ask(
     member: &mut Member,
     produce: &[u8],
@@ -101,7 +102,7 @@ fn ask(
     Ok(asked)
 }
 
-/// Runs all phases.
+/// Runs the benchmark, which creates many groups and one very large group while it measures the latency of well-behaved clients.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (groups, members) = (given.count("groups", 1_000)?, given.count("members", 100)?);
     let healthy = HealthyClients::begin(given, given.count("healthy", 4)?)?;

@@ -38,7 +38,7 @@ struct Producer {
     batch: Vec<u8>,
 }
 
-/// Runs the load and prints its figures; a request is a transaction.
+/// Runs the transaction benchmark and returns its results as text. Each transaction, one record and a commit, counts as one request.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (connections, requests) = (given.count("connections", 1)?, given.count("requests", 1_000)?);
     let (partitions, topic, name) =
@@ -110,7 +110,7 @@ impl Producer {
 
     /// Produces one record, which begins the transaction.
     fn write(&mut self, topic: &str, partition: usize) -> Result<(), String> {
-        // Each transaction has its own epoch, so sequence numbers restart at 0.
+        // Give the batch the current producer epoch and sequence 0: each transaction has a new epoch, so sequences restart.
         batch::put_in_transaction(&mut self.batch, self.id, self.epoch);
         let partition = i32::try_from(partition).map_err(|_| "--partitions")?;
         with_retries("Produce", || {

@@ -6,7 +6,8 @@ use std::time::Instant;
 /// Clock ticks per second of the procfs counters; Linux uses 100 on every machine we know.
 const TICKS_PER_S: f64 = 100.0;
 
-/// The CPU counters at the start of a run; `line` reports the differences.
+/// The CPU time counters of the broker, the load generator and the host at the start of a benchmark run, from which `line` computes the
+/// usage.
 pub struct Usage {
     pids: Vec<u32>,
     begun: Instant,

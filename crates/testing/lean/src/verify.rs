@@ -48,7 +48,7 @@ struct PartitionVerifier {
     /// The acknowledged offset of each record, indexed by its sequence number; −1 if it was not acknowledged.
     acknowledged: Vec<i64>,
     seen: Vec<bool>,
-    /// The last record: offset and number.
+    /// The offset of the last verified record, and the sequence number that the benchmark's producer gave it.
     last: Option<(i64, i64)>,
     records: u64,
     digest: u64,

@@ -7,20 +7,20 @@ use std::time::{Duration, Instant};
 
 use rustix::net::{RecvFlags, recv};
 
-/// Kafka's key of Produce; version 7 is used.
+/// The API key of Produce. The load generator sends version 7.
 pub const PRODUCE: i16 = 0;
-/// Kafka's key of Fetch; version 11 is used.
+/// The API key of Fetch requests. This client sends version 11.
 pub const FETCH: i16 = 1;
 /// Kafka's key of ListOffsets; version 1 is used.
 pub const LIST_OFFSETS: i16 = 2;
-/// Kafka's key of Metadata; version 1 is used.
+/// The API key of Metadata requests. This client sends version 1.
 pub const METADATA: i16 = 3;
-/// Kafka's key of CreateTopics; version 2 is used.
+/// The API key of CreateTopics requests. This client sends version 2.
 pub const CREATE_TOPICS: i16 = 19;
 
-/// Kafka's key of DeleteTopics; version 1 is used.
+/// The API key of DeleteTopics requests. This client sends version 1.
 pub const DELETE_TOPICS: i16 = 20;
-/// Kafka's key of IncrementalAlterConfigs; version 0 is used.
+/// The API key of IncrementalAlterConfigs requests. This client sends version 0.
 pub const INCREMENTAL_ALTER_CONFIGS: i16 = 44;
 /// Kafka's key of ApiVersions; version 0 is used.
 pub const API_VERSIONS: i16 = 18;
@@ -41,7 +41,7 @@ impl Request {
         request.tags();
         request
     }
-    /// No tagged fields.
+    /// Appends an empty tagged fields section to the request.
     pub fn tags(&mut self) -> &mut Self {
         self.i8(0)
     }
@@ -59,7 +59,7 @@ impl Request {
         self.0.push(rest as u8);
         self
     }
-    /// A compact string.
+    /// Appends `text` to the request as a Kafka compact string.
     pub fn word(&mut self, text: &str) -> &mut Self {
         self.length(text.len()).raw(text.as_bytes())
     }
@@ -122,7 +122,7 @@ impl<'a> ResponseReader<'a> {
     pub fn i64(&mut self) -> Result<i64, String> {
         Ok(i64::from_be_bytes(self.take(8)?.try_into().expect("eight bytes")))
     }
-    /// A zigzag-encoded varint.
+    /// Reads a zigzag-encoded varint from the response.
     pub fn varint(&mut self) -> Result<i64, String> {
         let mut value = 0u64;
         for shift in (0..64).step_by(7) {
@@ -160,7 +160,7 @@ impl<'a> ResponseReader<'a> {
         }
         Ok(())
     }
-    /// A string or null.
+    /// Reads a string with an INT16 length prefix from the response. A null string is returned as empty.
     pub fn string(&mut self) -> Result<&'a [u8], String> {
         let length = self.i16()?;
         self.take(usize::try_from(length).unwrap_or(0))
@@ -230,7 +230,7 @@ impl Frames {
     }
 }
 
-/// One connection.
+/// The benchmark client's TCP connection to a broker, with its buffer of received response frames.
 pub struct Connection {
     stream: TcpStream,
     frames: Frames,

@@ -19,7 +19,7 @@ use crate::routes::{Destination, Leader, Routes};
 
 /// The timeout for connecting and for responses, after which the client abandons the connection.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// The factor for client pauses in a cluster, where failure detection takes longer.
+/// The multiplier for a simulated client's maximum pause when it runs against a cluster, where failure detection takes longer.
 const CLUSTER_PACE: u32 = 4;
 /// The maximum response size.
 const MAX_ANSWER: usize = 64 << 20;
@@ -52,7 +52,7 @@ pub struct Connection {
     streams: BTreeMap<SocketAddr, Stream>,
     /// The address of the broker that the last request was sent to.
     address: SocketAddr,
-    /// The leaders of the partitions that this connection has used.
+    /// The leader to which this simulated connection has routed each partition's requests, kept to detect leader changes.
     leaders: BTreeMap<PartitionId, Leader>,
     next_correlation_id: i32,
     under_way: VecDeque<(SocketAddr, i32, ApiKey, i16)>,
@@ -80,7 +80,7 @@ fn lost(what: impl fmt::Display) -> Lost {
 }
 
 impl Client {
-    /// Connects.
+    /// Creates a connection for the simulated client: to the single node, or lazily to a random broker of a cluster.
     ///
     /// # Errors
     /// [`Lost`] if the node is unreachable.
@@ -197,7 +197,7 @@ impl Connection {
         writer.into_bytes()
     }
 
-    /// Writes bytes as they are.
+    /// Writes raw bytes to the broker connection, without adding a request header or length prefix.
     ///
     /// # Errors
     /// [`Lost`] when the connection broke.

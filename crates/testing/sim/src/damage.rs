@@ -15,7 +15,7 @@ const IN_ROOT: &[&str] = &[
     ".headwater_run",
     ".headwater_controller_port",
 ];
-/// The metadata log's directory, which is not damaged.
+/// The metadata log's directory, which the simulation skips when it injects file damage.
 const METADATA: &str = "__cluster_metadata-0";
 
 /// Durably deletes or corrupts some auxiliary files, and returns their number.

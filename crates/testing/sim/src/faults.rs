@@ -13,7 +13,7 @@ use crate::workload::retention::SEGMENT_BYTES;
 use crate::workload::topics::NewTopic;
 use crate::workload::transactions;
 
-/// How an incarnation of the node is to end.
+/// How the simulation ends one run of a node's process: by a kill, a power loss or a graceful shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Termination {
     /// The process is killed.
@@ -35,23 +35,23 @@ pub enum Termination {
 /// The kinds of faults that one simulation run injects, chosen from its random seed.
 #[derive(Clone, Debug)]
 pub struct Swarm {
-    /// The number of incarnations with faults before the final one.
+    /// How many times the node is started and run with injected faults, before its final run.
     pub incarnations: u64,
     /// The maximum duration of an incarnation.
     pub max_uptime: Duration,
     /// Some incarnations end during startup.
     pub early_deaths: bool,
-    /// Kills.
+    /// Whether the simulation run includes kills of the node's process.
     pub kills: bool,
-    /// Power losses.
+    /// Whether the simulation run injects power losses.
     pub power_losses: bool,
-    /// Graceful shutdowns.
+    /// Whether the simulation run includes graceful shutdowns of the node.
     pub stops: bool,
-    /// Connections break.
+    /// Whether this simulation run resets network connections at random.
     pub resets: bool,
     /// The network is down for a while.
     pub cuts: bool,
-    /// Errors of the disk.
+    /// Whether the simulation run injects disk I/O errors.
     pub disk_errors: bool,
     /// The disk is full for a while.
     pub full_disk: bool,
@@ -69,12 +69,12 @@ pub struct Swarm {
     pub moves: bool,
     /// Producers run transactions.
     pub transactions: bool,
-    /// I/O jobs yield to other work at one in this many disk changes; 0 for never.
+    /// A simulated I/O job pauses at one in this many disk modifications, so that other work interleaves with it; 0 means never.
     pub steps: u64,
 }
 
 impl Swarm {
-    /// `incarnations` incarnations with all faults disabled.
+    /// A simulation configuration that runs the node `incarnations` times, with all faults disabled.
     #[must_use]
     pub fn none(incarnations: u64) -> Self {
         Self {
@@ -156,7 +156,8 @@ impl Swarm {
         }
     }
 
-    /// Chooses how the next incarnation ends.
+    /// Randomly chooses how the node's next run ends: by a kill, a power loss or a graceful shutdown, among the kinds enabled for this
+    /// seed.
     pub fn termination(&self, random: &mut Random) -> Termination {
         loop {
             match random.below(5) {
@@ -173,7 +174,7 @@ impl Swarm {
         }
     }
 
-    /// Chooses how long the next incarnation runs.
+    /// Randomly chooses how long the simulated node runs after its next start.
     pub fn lasts(&self, random: &mut Random) -> Duration {
         if self.early_deaths && random.chance(3) {
             return Duration::from_micros(random.below(25_000));
@@ -295,7 +296,7 @@ pub fn limit(random: &mut Random, configs: &mut BTreeMap<String, String>, by_tim
     }
 }
 
-/// Groups and their offsets: short sessions, few partitions.
+/// Adds randomized group coordinator settings to `overrides`, such as short session timeouts and few `__consumer_offsets` partitions.
 fn groups(random: &mut Random, overrides: &mut BTreeMap<String, String>) {
     let mut set = |name: &str, value: String| overrides.insert(name.to_owned(), value);
     set("offsets.topic.replication.factor", "1".to_owned());
@@ -324,7 +325,7 @@ pub fn offsets_topic(random: &mut Random) -> NewTopic {
     NewTopic { name: "__consumer_offsets".to_owned(), partitions: 1 + random.below(3) as i32, configs }
 }
 
-/// The configuration of a topic.
+/// Generates random settings for a simulated topic, such as segment sizes, compression and timestamp type.
 pub fn topic_configs(random: &mut Random) -> BTreeMap<String, String> {
     let mut configs = BTreeMap::new();
     let mut set = |name: &str, value: String| configs.insert(name.to_owned(), value);

@@ -9,8 +9,8 @@
 //! assert!(report.violations.is_empty(), "{:?}", report.violations);
 //! ```
 //!
-//! Invariants of the simulator itself: a seed determines everything ([`Report::trace_hash`]); a bug that is planted
-//! ([`Planted`]) is found.
+//! The simulator guarantees that a run is fully determined by its seed ([`Report::trace_hash`]), and that deliberately injected bugs
+//! ([`Planted`]) are detected.
 //!
 //! [`cluster`] runs the same clients against several nodes.
 //!

@@ -32,9 +32,9 @@ use crate::history::PartitionId;
 /// The broker that a request must be sent to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Destination<'a> {
-    /// Any broker.
+    /// The request needs no particular leader or coordinator, so any broker can handle it.
     Any,
-    /// The leader of a partition: its topic's name, the topic's id or zero, and its index.
+    /// Send to a partition's leader. The fields are the topic name, the topic id (zero if the request has none) and the partition index.
     Partition(&'a str, Uuid, i32),
     /// The coordinator of a group.
     Group(&'a str),
@@ -148,7 +148,7 @@ impl Routes {
         }
     }
 
-    /// The broker that a random number chooses.
+    /// Returns the address of one of the available brokers, selected by the random `number`.
     pub(crate) fn any(&self, number: u64) -> SocketAddr {
         let at_work = &self.told.borrow().at_work;
         at_work[number as usize % at_work.len()]

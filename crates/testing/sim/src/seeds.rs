@@ -10,12 +10,12 @@ use crate::scenario::Report;
 /// One in this many seeds is run twice to compare the traces.
 const TWICE_ONE_IN: u64 = 10;
 
-/// Sums over many seeds.
+/// The combined results of simulation runs with many seeds: summed counters, the seeds that failed, and the elapsed time.
 #[derive(Clone, Debug, Default)]
 pub struct Totals {
     /// The number of seeds run.
     pub seeds: u64,
-    /// The number of seeds run twice.
+    /// The number of random seeds that were simulated twice, to check that the simulation is deterministic.
     pub twice: u64,
     /// The number of seeds in which records were read from remote storage.
     pub with_remote_reads: u64,

@@ -28,7 +28,7 @@ const CONTROLLER_PORT: u16 = 9093;
 /// Which nodes a cluster has, by their ids.
 #[derive(Clone, Debug)]
 pub struct Roles {
-    /// The controllers.
+    /// The node ids of the metadata quorum's voters (the controllers).
     pub voters: Vec<i32>,
     /// The broker ids. A node may be both a broker and a controller.
     pub brokers: Vec<i32>,
@@ -39,7 +39,8 @@ pub struct Roles {
 }
 
 impl Roles {
-    /// Whether the cluster survives that a node loses its disks.
+    /// Whether the cluster can survive the loss of node `id`'s disks: the node is not a voter, or the quorum is dynamic and has at least
+    /// three voters.
     #[must_use]
     pub fn can_replace(&self, id: i32) -> bool {
         !self.voters.contains(&id) || (self.voters.len() > 2 && !self.static_voters)
@@ -79,9 +80,9 @@ pub enum Phase {
 /// The node parameters that vary between runs.
 #[derive(Clone, Debug)]
 pub struct Shape {
-    /// Data cores.
+    /// The number of executor threads that serve connections on each simulated node.
     pub cores: usize,
-    /// Log directories.
+    /// The number of log directories on each simulated node.
     pub directories: usize,
     /// Configuration beyond what every node needs.
     pub overrides: BTreeMap<String, String>,
@@ -101,7 +102,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// A machine with formatted disks, switched off.
+    /// Creates a simulated single-node server with formatted disks, without starting it.
     #[must_use]
     pub fn new(sim: &Sim, shape: &Shape) -> Self {
         let alone =
@@ -173,7 +174,7 @@ impl Server {
         self.sim.address(self.node, CLIENT_PORT)
     }
 
-    /// The machine.
+    /// Returns the simulator's handle for the host on which this server runs.
     #[must_use]
     pub fn node(&self) -> Node {
         self.node
@@ -197,7 +198,8 @@ impl Server {
         self.phase.borrow().clone()
     }
 
-    /// Starts a process. Once it is serving, `disturb` runs concurrently with access to the broker's shared state.
+    /// Starts the simulated node's process. Once the node serves requests, the test callback `disturb` runs alongside it with access to
+    /// the broker's shared state.
     pub fn start<F>(&self, disturb: impl FnOnce(Runtime, Arc<Broker>) -> F + 'static)
     where
         F: Future<Output = ()> + 'static,
@@ -229,7 +231,7 @@ impl Server {
         *self.phase.borrow_mut() = Phase::Off;
     }
 
-    /// Cuts the power.
+    /// Simulates a power loss on this node: its process ends, and unsynced writes may be lost.
     pub fn power_loss(&self) {
         self.sim.power_loss(self.node);
         self.broker.take();
@@ -303,7 +305,7 @@ fn directory_id(node: i32, index: u64) -> Uuid {
     Uuid::from_random(0x5851_F42D_4C95_7F2D ^ place, 0x1405_7B7E_F767_814F)
 }
 
-/// Writes what `storage format` would, durably.
+/// Formats a node's simulated disk: durably writes the files that `headwater storage format` would create.
 fn format_disk(disk: &MemDisk, roles: &Roles, node: i32, index: u64, transaction_version: i16) {
     let voter = |id: &i32| VoterNode {
         key: ReplicaKey::new(NodeId(*id), directory_id(*id, 0)),

@@ -13,14 +13,15 @@ use headwater_runtime::sim::Sim;
 use headwater_runtime::sync::lock;
 use headwater_runtime::{Random, Runtime, Tick};
 
-/// The longest delays in milliseconds: of a healthy request or response, a slow one, and a late request.
+/// The simulated object store's maximum delay for a healthy request or response, in milliseconds. The next two constants are the limits
+/// for slow and for late requests.
 const HEALTHY_MS: u64 = 3;
 const SLOW_MS: u64 = 300;
 const LATE_MS: u64 = 4_000;
 /// The minimum size of all but the last part of a multipart upload, as in S3.
 const MIN_PART_BYTES: usize = 5 << 20;
 
-/// What happens to a request.
+/// A fault that the simulated object store can inject into a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StoreFault {
     /// The request fails without an effect.
@@ -52,7 +53,7 @@ impl StoreFault {
     ];
 }
 
-/// The contents of the store.
+/// The contents of the simulated object store: its objects and incomplete multipart uploads.
 #[derive(Default)]
 pub struct Bucket {
     /// The objects, by key.
@@ -117,7 +118,7 @@ impl SimStore {
         lock(&self.state).injected
     }
 
-    /// Accesses the contents, after applying the late requests that are due.
+    /// Calls `access` with the simulated object store's contents, after applying the delayed requests that are now due.
     pub fn with_bucket<T>(&self, access: impl FnOnce(&mut Bucket) -> T) -> T {
         let now = self.clock.now();
         let State { bucket, late, .. } = &mut *lock(&self.state);
@@ -125,7 +126,7 @@ impl SimStore {
         access(bucket)
     }
 
-    /// The interface for one process.
+    /// Creates a client through which one simulated process accesses this object store.
     pub(crate) fn client(&self, runtime: &Runtime) -> Arc<dyn ObjectStore> {
         Arc::new(StoreClient { store: self.clone(), runtime: runtime.clone() })
     }

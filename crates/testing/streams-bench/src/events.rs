@@ -1,4 +1,4 @@
-//! Input records, each a function of its number.
+//! Generates the benchmark's input records. Each record is derived deterministically from its sequence number.
 //!
 //! The auction events follow NEXMark: of 50 events one is a new person, three are auctions and the rest are bids, mostly on recent
 //! auctions and half of them on a hot one. There are 10,000 events in a second of event time.

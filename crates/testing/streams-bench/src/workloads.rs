@@ -21,7 +21,8 @@ struct Best {
     auction: i64,
 }
 
-/// After repartitioning, records are out of order by the skew between input partitions. The grace period must cover that.
+/// The grace period of the benchmark's windows and joins. It must cover the time skew between input partitions, by which repartitioned
+/// records are out of order.
 const GRACE: std::time::Duration = hours(1);
 
 pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology> {
@@ -121,12 +122,12 @@ fn bid_query(bids: Stream<'_, i64, Bid>, name: &str, output: &str) -> Outcome {
         "q1" => bids
             .map_values(|bid| Bid { price: bid.price * 908 / 1000, ..bid })
             .to(&Topic::new(output, Number, Json)),
-        // Selection.
+        // NEXMark 2: selects the prices of bids whose auction id is a multiple of 123.
         "q2" => bids
             .filter(|_, bid| bid.auction % 123 == 0)
             .map_values(|bid| bid.price)
             .to(&Topic::new(output, Number, Number)),
-        // Hot items: the auction with the most bids in each hopping window.
+        // NEXMark 5: finds the auction with the most bids in each hopping window.
         "q5" => {
             let counts = bids
                 .group_by_key()

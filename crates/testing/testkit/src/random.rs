@@ -7,7 +7,7 @@ pub fn seed_count(count: u64) -> u64 {
     std::env::var("HEADWATER_SEEDS").map_or(count, |text| text.parse().expect("HEADWATER_SEEDS is a number"))
 }
 
-/// The first [`seed_count`] seeds.
+/// The random seeds that a randomized test runs, from 0 up to [`seed_count`].
 pub fn seeds(count: u64) -> Range<u64> {
     0..seed_count(count)
 }

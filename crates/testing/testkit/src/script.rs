@@ -9,7 +9,7 @@ use std::path::Path;
 pub enum Format {
     /// Output follows its command, indented by this many spaces.
     Indented(usize),
-    /// A command of one or more lines, `----`, and the output up to the next empty line.
+    /// Each script entry is a command of one or more lines, a `----` line, and the expected output up to the next empty line.
     Dashes,
     /// Commands begin with `> `; other lines are output.
     Prompt,

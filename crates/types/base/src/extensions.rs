@@ -23,15 +23,19 @@ pub mod integrity_report {
 
 /// A broker's report on its replicas of tiered topics, in the form of the [`integrity_report`].
 pub mod tier_report {
-    /// The topic that requests the report. Other topics in the request limit the report to their listed partitions.
+    /// The reserved topic name with which a DescribeLogDirs request asks for the tiered storage report. Other topics in the request limit
+    /// the report to their listed partitions.
     pub const TOPIC: &str = "headwater:tiers";
-    /// An entry for each replica: `partition_size` is its bytes on disk, and `offset_lag` its local start offset.
+    /// The name of the report section on the local logs of tiered replicas. In each replica's entry, `partition_size` holds its bytes on
+    /// disk, and `offset_lag` its local log start offset.
     pub const LOCAL: &str = "headwater:local";
-    /// An entry for each replica whose remote log is known: `partition_size` is its bytes, and `offset_lag` its number of segments.
+    /// The name of the report section on remote log sizes. It has an entry for each replica whose remote log is known: `partition_size`
+    /// holds the remote bytes, and `offset_lag` the number of remote segments.
     pub const REMOTE: &str = "headwater:remote";
-    /// As [`REMOTE`], for the closed segments that have not been copied.
+    /// The tiered storage report entry for each replica's closed segments that are not yet copied to remote storage. It has the same form
+    /// as [`REMOTE`].
     pub const COPY_LAG: &str = "headwater:copy-lag";
-    /// The prefix of a section for one problem of one replica. The rest of its name is `KIND:CAUSE`.
+    /// The name prefix of a report section that describes one replica's tiered storage problem. The rest of the name is `KIND:CAUSE`.
     pub const PROBLEM: &str = "headwater:problem:";
 }
 

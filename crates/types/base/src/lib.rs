@@ -5,7 +5,7 @@
 //!
 //! Identifiers follow Kafka's terms. A bound named `last_…` is inclusive; `end_…` and `next_…` are exclusive.
 
-// This crate is public API.
+// Require documentation on all public items, because this crate is part of the public API.
 #![warn(missing_docs)]
 
 pub mod acl;

@@ -28,9 +28,9 @@ pub enum PlantedBug {
     Nothing,
     /// Injected bug: a quorum voter forgets its vote when it restarts.
     VoteNotPersisted,
-    /// A voter votes for every candidate of an epoch.
+    /// Injected bug: a Raft voter grants its vote to every candidate of an epoch, instead of to only one.
     VotesTwice,
-    /// A voter compares the lengths of logs, and not their last epochs.
+    /// Injected bug: a Raft voter grants its vote by comparing only log end offsets, ignoring the logs' last epochs.
     VoteByOffsetAlone,
     /// A node with a new disk can vote in place of its old directory id.
     NewDiskVotes,
@@ -42,7 +42,7 @@ pub enum PlantedBug {
     CommitsEarlierEpoch,
     /// Injected bug: the quorum leader counts a voter with a diverged log towards the majority.
     DivergedVoterCounts,
-    /// The quorum's leader stays although no majority fetches from it.
+    /// Injected bug: the Raft leader does not resign when a majority of the voters stops fetching from it.
     NoCheckQuorum,
     /// A voter sends its next fetch before the fetched records are synced.
     VoterFetchesBeforeSync,
@@ -62,15 +62,15 @@ pub enum PlantedBug {
     OffsetsAtOnce,
     /// A producer that begins to use a transactional id does not get the next epoch.
     EpochNotRaised,
-    /// A timed-out transaction is aborted without fencing its producer.
+    /// Injected bug: a timed-out transaction is aborted without fencing its producer.
     TimeoutWithoutFence,
     /// EndTxn changes the outcome of a transaction that is already decided.
     DecidesAnew,
-    /// A coordinator that has loaded prepared transactions does not write their markers again.
+    /// Injected bug: after loading its log, a transaction coordinator does not resend the markers of prepared transactions.
     PreparedForgotten,
     /// The last stable offset moves past open transactions.
     StablePastOpen,
-    /// A restart forgets which transactions were aborted.
+    /// Injected bug: after a restart, the broker no longer knows which transactions were aborted.
     AbortedForgotten,
     /// A share partition reports acknowledgements as stored without writing them.
     ShareStateNotWritten,
@@ -88,7 +88,7 @@ pub enum PlantedBug {
     ShareReleasesAllMembers,
     /// The controller elects a replica that is not in sync, although the topic does not allow it.
     ElectsOutOfSync,
-    /// A broker stays an eligible leader replica after a crash.
+    /// Injected bug: a broker stays an eligible leader replica (ELR) after an unclean shutdown.
     EligibleAfterCrash,
     /// Replicas count as eligible leader replicas (ELR) although the ISR is large enough to commit records that they lack.
     EligibleWhileCommitting,
@@ -98,31 +98,32 @@ pub enum PlantedBug {
     EligibleWithoutLog,
     /// The controller adds a broker to an ISR although it has restarted since it caught up.
     IsrOfOldIncarnation,
-    /// The controller accepts an AlterPartition request with a stale partition epoch.
+    /// Injected bug: the controller accepts an AlterPartition request with a stale partition epoch.
     IsrOfOldPartitionEpoch,
-    /// A new active controller creates sessions only for the brokers that send it a heartbeat.
+    /// Injected bug: after a failover, the new active controller creates sessions only for the brokers that send it a heartbeat.
     FailoverWithoutSessions,
-    /// A new active controller does not abort the transaction that the old one has left in the metadata log.
+    /// Injected bug: a new active controller does not abort the metadata transaction that its predecessor left open.
     MetadataTransactionLeftOpen,
     /// Injected bug: a leader commits records that its followers do not have.
     CommitsAlone,
     /// A leader commits records once `min.insync.replicas` replicas have them, instead of the whole ISR.
     CommitsByCount,
-    /// The high watermark moves while fewer replicas are in sync than `min.insync.replicas`.
+    /// Injected bug: the high watermark advances while fewer replicas are in sync than `min.insync.replicas`.
     CommitsUnderMinIsr,
     /// Injected bug: a leader commits records that its followers have synced to disk but it has not.
     CommitsUnheld,
     /// A joining replica counts for the high watermark only once the controller has confirmed the ISR expansion.
     JoiningNotCounted,
-    /// A replica in sync counts for the high watermark only when it has fetched in this epoch.
+    /// The leader advances the high watermark without waiting for ISR members that have not yet fetched in its leader epoch.
     UnheardNotCounted,
     /// A replica joins the ISR based on its progress in an earlier broker epoch.
     JoinsWithoutBrokerEpoch,
     /// A replica joins the ISR without the records of earlier epochs.
     JoinsBeforeEpochStart,
-    /// A replica joins the ISR without all that is committed in this epoch.
+    /// Injected bug: a replica joins the ISR although it lacks records that are committed in the current leader epoch.
     JoinsBelowWatermark,
-    /// A replica that left the ISR rejoins on the progress that it reported before, also from a failed log directory.
+    /// Injected bug: a replica that left the ISR rejoins based on its earlier progress, without a new fetch, even if its log directory
+    /// has failed.
     RejoinsWithoutFetch,
     /// Killed brokers never count as eligible leader replicas, and the last known leader is elected even though it has lost its log.
     EmptyLastLeaderElected,
@@ -139,11 +140,11 @@ pub enum PlantedBug {
     OlderRegistrationTaken,
     /// A leader proposes an ISR change while another is in flight.
     TwoProposals,
-    /// A replica that does not fetch stays in sync.
+    /// Injected bug: a follower that stops fetching is never removed from the ISR.
     LaggardsStay,
     /// A restarting replica truncates to its own high watermark, as before KIP-101.
     TruncatesToWatermark,
-    /// Producer state keeps the sequence numbers of truncated batches.
+    /// Injected bug: after a log truncation, the producer state keeps the sequence numbers of the removed batches.
     ProducersOutliveTruncation,
     /// Injected bug: a restarting replica treats its whole log as committed.
     RestartCommitsAll,
@@ -151,7 +152,7 @@ pub enum PlantedBug {
     ElectionCommitsAll,
     /// Injected bug: a follower treats its whole log as committed.
     FollowerCommitsAlone,
-    /// A leader that becomes a follower acknowledges its pending produce requests.
+    /// Injected bug: a leader that becomes a follower still acknowledges its pending produce requests.
     DeposedAcknowledges,
     /// A broker keeps the log of a replica that was reassigned to another broker.
     ReassignedStays,
@@ -161,9 +162,9 @@ pub enum PlantedBug {
     StopsUndrained,
     /// A follower of a compacted topic keeps its uncommitted records unless the leader's high watermark is past its log end.
     UnprovenRecordsKept,
-    /// A replica on a full disk keeps its leadership and stays in the ISR.
+    /// Injected bug: a replica on a full disk keeps its leadership and stays in the ISR.
     FullDiskStaysInIsr,
-    /// A follower sends its next fetch before the fetched records are synced.
+    /// Injected bug: a follower sends its next fetch before the fetched records are synced to disk.
     FetchesBeforeSync,
     /// Injected bug: a follower omits its last fetched epoch, so the leader cannot detect that its log has diverged.
     EpochUnsaid,
@@ -172,12 +173,13 @@ pub enum PlantedBug {
     NoManifest,
     /// A log directory that was restored from an older copy counts as complete.
     RollbackIgnored,
-    /// A remote segment counts as copied when its upload starts.
+    /// Injected bug: a segment counts as copied to remote storage as soon as its upload starts, instead of when it finishes.
     StartedCopyCounts,
     /// An upload is not read back before it is committed.
     CopyUnverified,
     /// A remote read ignores abort markers in later segments.
     LaterAbortsIgnored,
-    /// A follower that starts after the remote log does not load its producer state.
+    /// Injected bug: a follower that starts its local log at the end of the remote log does not load the producer state from remote
+    /// storage.
     RemoteProducersForgotten,
 }

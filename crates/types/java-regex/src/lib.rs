@@ -10,11 +10,14 @@ use regex_syntax::ast::parse::Parser;
 
 /// The maximum number of backtracking steps for one match.
 const MAX_BACKTRACKING_STEPS: usize = 100_000;
-/// A look-around can scan the whole text in one step.
+/// The maximum input size for a regex that needs backtracking. A step limit alone is not enough, because one look-around step can scan
+/// the whole text.
 const MAX_BACKTRACKING_TEXT_BYTES: usize = 16 << 10;
-/// Each match has its own budget of steps.
+/// The maximum number of matches in one text for a regex that needs backtracking. Each match has its own step budget, so this limit
+/// bounds the total work.
 const MAX_BACKTRACKING_MATCHES: usize = 1_000;
-/// Each instruction of a backtracking program can hold an automaton of its own, so both are limited.
+/// The maximum number of instructions in a compiled backtracking regex. Each instruction can hold its own automaton, so limiting the
+/// automaton size alone is not enough.
 const MAX_INSTRUCTIONS: usize = 512;
 const MAX_AUTOMATON_BYTES: usize = 128 << 10;
 
@@ -57,7 +60,7 @@ pub fn compile(translated: &str, max_program_bytes: usize) -> Result<Regex, Stri
     }
 }
 
-/// The last line of a syntax error, which omits the copy of the pattern.
+/// Extracts the reason from a regex syntax error: the last line of its message, without the earlier lines that repeat the pattern.
 pub fn reason(error: &dyn std::error::Error) -> String {
     error.to_string().lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned()
 }
@@ -97,7 +100,7 @@ impl Regex {
         }
     }
 
-    /// The first match.
+    /// Returns the capture groups of the regex's first match in `text`, if there is a match.
     pub fn captures<'a>(&self, text: &'a str) -> Result<Option<Captures<'a>>, LimitError> {
         match self {
             Regex::Linear(regex) => Ok(regex.captures(text).map(Captures::Linear)),

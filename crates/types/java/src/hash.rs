@@ -6,7 +6,7 @@ pub fn string_hash(text: &str) -> i32 {
     text.encode_utf16().fold(0, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
 }
 
-/// `Long.hashCode`.
+/// Computes the same hash as Java's `Long.hashCode`.
 pub fn long_hash(number: i64) -> i32 {
     (number ^ (number.cast_unsigned() >> 32).cast_signed()) as i32
 }

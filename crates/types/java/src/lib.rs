@@ -2,7 +2,7 @@
 //!
 //! Kafka's formats, partitioning and messages depend on these results. Every crate that must reproduce one uses this crate.
 //!
-//! It has no dependencies, because nearly all crates build on it. Callers supply time zone rules and a regex engine.
+//! This crate has no dependencies, because nearly all other crates depend on it. Callers supply time zone rules and a regex engine.
 
 pub mod calendar;
 pub mod date_time_formatter;

@@ -50,7 +50,7 @@ pub struct SimpleDateFormat {
 #[derive(Debug, Clone, Copy)]
 enum Part {
     Literal(char),
-    /// A pattern letter and its count.
+    /// A date pattern field such as `yyyy`: its letter, and how many times the letter is repeated.
     Field(char, usize),
 }
 

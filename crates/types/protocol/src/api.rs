@@ -36,7 +36,7 @@ const BOTH: &[Listener] = &[Listener::Broker, Listener::Controller];
 const BROKER: &[Listener] = &[Listener::Broker];
 const CONTROLLER: &[Listener] = &[Listener::Controller];
 
-/// A compact constructor for the generated table.
+/// Builds one API's entry in the generated table of API keys, version ranges and listeners.
 #[allow(clippy::too_many_arguments)]
 const fn row(
     key: ApiKey,

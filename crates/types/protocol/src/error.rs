@@ -44,7 +44,8 @@ pub enum EncodeError {
     /// An array, bytes or records of more than 2^31 - 2 bytes or elements.
     #[error("more than 2^31 - 2 bytes or elements")]
     TooLong,
-    /// [`crate::Records::InPlace`] records, which only refer to a position in another message.
+    /// The message contains [`crate::Records::InPlace`], which cannot be encoded because it holds only a position in another message, not
+    /// the bytes.
     #[error("records that lie in another message")]
     RecordsElsewhere,
     /// A version that the message does not have.

@@ -17,7 +17,7 @@ pub enum FrameError {
     /// The framed message cannot be decoded.
     #[error("record kind {key} version {version}: {error}")]
     Message {
-        /// The kind of record.
+        /// The numeric type id of the record that could not be decoded.
         key: i16,
         /// The version that the record declares for its message.
         version: i16,
@@ -32,7 +32,7 @@ pub enum FrameError {
     Frame(DecodeError),
 }
 
-/// Reads frame version, key and version.
+/// Reads and checks a metadata record's frame version, and returns the record type id and version that follow it.
 pub(crate) fn open_frame(r: &mut Reader<'_>) -> Result<(u32, i16), FrameError> {
     let frame = r.unsigned_varint();
     if r.error().is_none() && frame != FRAME_VERSION {
@@ -50,7 +50,7 @@ pub(crate) fn put_frame(w: &mut Writer, key: i16, version: i16) {
     w.unsigned_varint(u32::from(version.cast_unsigned()));
 }
 
-/// Reads the message inside of a frame, which must fill it.
+/// Decodes the message that follows a metadata record's frame header, and fails if any bytes remain after it.
 pub(crate) fn whole<M: Message>(r: &mut Reader<'_>, version: i16) -> Result<M, FrameError> {
     let message =
         M::decode_message(r, version).map_err(|error| FrameError::Message { key: M::KEY, version, error })?;
@@ -113,7 +113,7 @@ macro_rules! framed_records {
                 match self { $(Self::$variant(message) => message.encode(w, version),)* }
             }
 
-            /// The value as bytes, in the highest version.
+            /// Encodes the record's value in its highest version and returns the bytes.
             pub fn to_value(&self) -> Result<Vec<u8>, $crate::EncodeError> {
                 let mut w = $crate::Writer::new();
                 self.encode_value(&mut w, self.max_version())?;
@@ -143,7 +143,7 @@ macro_rules! record_keys {
                 match self { $(Self::$variant(_) => $key,)* }
             }
 
-            /// Reads a record's key: kind, message.
+            /// Decodes a coordinator record's key: a 16-bit record type, followed by the key message of that type.
             pub fn decode(bytes: &[u8]) -> Result<Self, $crate::FrameError> {
                 let mut r = $crate::Reader::new(bytes);
                 let key = $crate::framing::open_short(&mut r)?;
@@ -199,7 +199,7 @@ macro_rules! record_values {
                 }
             }
 
-            /// Writes a record's value in `version`: version, message.
+            /// Encodes a coordinator record's value: `version` as an INT16, followed by the message in that version.
             pub fn encode(&self, version: i16) -> Result<Vec<u8>, $crate::EncodeError> {
                 let mut w = $crate::Writer::new();
                 w.i16(version);

@@ -11,7 +11,7 @@ pub enum ParsedHeader {
     Known {
         /// The request's API key.
         key: ApiKey,
-        /// The header, whose `request_api_version` is as the client sent it.
+        /// The decoded request header. Its `request_api_version` is the version that the client sent.
         header: RequestHeader,
     },
     /// No API has this key: the connection is closed.

@@ -22,7 +22,7 @@
 //! - Invalid UTF-8 in strings is read as replacement characters, as in Kafka.
 //! - Record bytes of a response need not be in memory: [`Records::External`].
 
-// This crate is public API.
+// Require documentation on every public item, because this crate is a public library.
 #![warn(missing_docs)]
 
 pub mod api;

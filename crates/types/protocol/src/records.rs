@@ -19,7 +19,8 @@ pub enum Records {
         /// bytes.
         token: u64,
     },
-    /// Bytes that stay where they were read from, see [`crate::Reader::records_in_place`]. Never encoded.
+    /// The position of record batches in the decoder's input buffer, which avoids copying them; see [`crate::Reader::records_in_place`].
+    /// This variant is never encoded.
     InPlace {
         /// The start position in the reader's input.
         start: usize,

@@ -1,4 +1,4 @@
-//! Building batches.
+//! Builds Kafka record batches from individual records, with optional compression.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 

@@ -20,7 +20,7 @@ pub enum ControlType {
     SnapshotHeader,
     /// Last record of a snapshot.
     SnapshotFooter,
-    /// Level of `kraft.version`.
+    /// A control record that stores the metadata quorum's `kraft.version` level.
     KRaftVersion,
     /// The voters of the quorum.
     KRaftVoters,

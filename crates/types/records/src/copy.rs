@@ -49,7 +49,7 @@ pub fn write_without_producer(
     Ok(BatchHeader::parse(bytes).ok())
 }
 
-/// The records within `offsets` as a batch with the same codec; no bytes if there are none.
+/// Re-encodes a batch with only its records within `offsets`, using the same compression codec. Returns no bytes if there are none.
 fn rebuild(batch: &BatchView<'_>, offsets: &Range<i64>) -> Result<Vec<u8>, RecordsError> {
     let mut space = Vec::new();
     let records = batch.records(&mut Scratch::new(), &mut space, MAX_DECOMPRESSED_BYTES)?;

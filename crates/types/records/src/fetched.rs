@@ -21,7 +21,7 @@ pub struct Fetched<'a> {
 /// Why the fetched batches cannot be appended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FetchedError {
-    /// A batch is damaged.
+    /// A fetched record batch cannot be parsed or fails its checksum.
     #[error("batch after offset {at}: {error}")]
     Batch {
         /// The next expected offset before the corrupt batch.

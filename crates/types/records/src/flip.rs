@@ -1,4 +1,4 @@
-//! Distinguishes a flipped bit from other corruption.
+//! Determines whether a corrupt record batch differs from a valid one by only a single flipped bit.
 //!
 //! Zeroed sectors do not prove that a write was lost, because a valid record can contain as many zeros. If a batch is intact except for
 //! one bit, the cause is a bit flip and not a lost write.

@@ -1,9 +1,8 @@
 //! Record batches: views, builder, validation, compression, CRC.
 //!
-//! A batch of magic 2 is 61 bytes of header and then records, which may be compressed as a whole. Those of message formats 0
-//! and 1 are read alike (`legacy.rs`); everything that writes or changes a batch is for magic 2 alone. This crate reads
-//! them without copying, changes in place the few fields that a leader assigns, builds new ones, and decides whether a
-//! batch that a client sent may be appended.
+//! A batch with magic 2 is a 61-byte header followed by records, which may be compressed as a whole. Message formats 0 and 1 can also be
+//! read (`legacy.rs`), but only magic 2 can be written or modified. This crate reads batches without copying, patches in place the few
+//! fields that a leader assigns, builds new batches, and validates those that clients send.
 //!
 //! Invariants
 //! - Every length is bounded by the bytes that are there; nothing is allocated from a length found in the input.

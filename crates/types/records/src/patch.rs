@@ -1,7 +1,7 @@
 //! The fields of a batch that a leader or follower changes in place.
 //!
-//! `batch` must be a complete, already parsed batch of magic 2. The checksum does not cover the base offset and the leader epoch;
-//! changing another field recomputes it.
+//! Each function here requires a complete, already parsed batch of magic 2. Setting the base offset or leader epoch leaves the checksum
+//! valid; the functions that set other fields recompute it.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
@@ -31,7 +31,7 @@ pub fn set_max_timestamp_and_type(batch: &mut [u8], timestamps: TimestampType, m
     set_crc(batch);
 }
 
-/// Sets the producer's identity and the first sequence number, and the checksum that follows.
+/// Overwrites a batch's producer id, producer epoch and base sequence, and recomputes its CRC.
 pub fn set_producer(batch: &mut [u8], id: ProducerId, epoch: ProducerEpoch, base_sequence: i32) {
     put(batch, at::PRODUCER_ID, id.0.to_be_bytes());
     put(batch, at::PRODUCER_EPOCH, epoch.0.to_be_bytes());

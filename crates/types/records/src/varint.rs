@@ -1,6 +1,6 @@
 //! Variable-length integers as records carry them: zig-zag, seven bits a byte, lowest group first.
 //!
-//! Kafka's `ByteUtils`: at most five bytes for 32 bits and ten for 64.
+//! As in Kafka's `ByteUtils`, a 32-bit varint takes at most five bytes, and a 64-bit one at most ten.
 
 /// Appends `value` as an unsigned varint.
 pub fn put_unsigned(out: &mut Vec<u8>, mut value: u64) {

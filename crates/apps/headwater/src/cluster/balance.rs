@@ -101,7 +101,8 @@ fn show(plan: &Plan, observer: &mut dyn Observer) {
     });
 }
 
-/// `version` and `partitions` are the file format of kafka-reassign-partitions.
+/// Converts a balancing plan to JSON. Its `version` and `partitions` fields follow the reassignment file format of
+/// `kafka-reassign-partitions`.
 fn to_json(plan: &Plan, is_executed: bool) -> serde_json::Value {
     let partitions = plan.reassignments.iter().map(|it| {
         json!({"topic": it.partition.topic, "partition": it.partition.partition.0, "replicas": it.to, "from": it.from, "bytes": it.bytes})

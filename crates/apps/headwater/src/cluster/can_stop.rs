@@ -22,7 +22,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long `stop` waits for each step. A cluster that does not respond is broken already, and must not delay the stop.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Checks that the services continue without a node.
+/// The parameters of the check that the cluster's services, such as Connect and the Schema Registry, keep running if a node stops.
 pub struct ServicesCheck {
     pub sources: Sources,
     /// Whether an impact on the services fails the check, instead of causing only a warning.

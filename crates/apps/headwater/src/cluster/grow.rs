@@ -91,7 +91,8 @@ async fn enable_eligible_leaders(session: &Session) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Runs once `node`, started with `--join`, is ready. A cluster that already has enough voters keeps its operator's configuration.
+/// Completes `headwater start --join` once `node` is ready, growing the metadata quorum if needed. A cluster that already has enough
+/// voters keeps its operator's configuration.
 pub async fn after_join(session: &Session, node: i32, balances: bool) -> Result<(), Failure> {
     let mut view = session.view().await?;
     for _ in 0..LOOKS {

@@ -13,7 +13,8 @@ use crate::failure::Failure;
 use headwater_health::Placed;
 use headwater_health::words::{nodes, things};
 
-/// Partitions in one request: a controller refuses more than 10,000 records at once.
+/// The maximum number of partitions in one admin request, because the controller rejects an operation that generates more than 10,000
+/// metadata records.
 const AT_ONCE: usize = 1_000;
 /// The interval between progress messages during a long wait.
 const PROGRESS: Duration = Duration::from_secs(15);

@@ -68,7 +68,7 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
     }
 }
 
-/// The cluster, with the listeners of the controllers that could become voters.
+/// Fetches the cluster's state, adding the controller listener addresses of the nodes that could become voters.
 pub async fn with_candidates(session: &Session) -> Result<View, Failure> {
     let mut view = session.view().await?;
     let listener = view.controllers().next().map(|(name, _)| name.clone()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Values that commands take by position or as a flag.
+//! Shared command-line arguments, such as a topic or a node, that can be given either positionally or with a flag.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! `headwater backup` and `headwater restore`.
+//! The commands `headwater backup`, which saves a cluster's topics to a directory, and `headwater restore`, which restores them.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -1,4 +1,4 @@
-//! Flags that mean the same have the same names in every command.
+//! Defines synonyms for command-line flags, so that every command accepts the same names for the same flag.
 //!
 //! A command declares a flag under one of its names, and [`with_synonyms`] adds the others. The tests check that for the whole
 //! command tree, and that every short command takes `--format json`.

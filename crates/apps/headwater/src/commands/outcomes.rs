@@ -1,4 +1,4 @@
-//! The report of a command that changes several named objects.
+//! Prints the per-object results of a command that changes several objects, such as deleting several topics.
 
 use std::process::ExitCode;
 

@@ -117,7 +117,7 @@ fn agreed(folder: &Path, runs: bool) -> Result<bool, Failure> {
 }
 
 fn print(text: &str) {
-    // A write error is harmless, because the user will not confirm a prompt that was not shown.
+    // Ignore errors when printing the confirmation prompt: the user will not confirm a prompt that was not shown.
     let mut screen = io::stderr().lock();
     let _ = screen.write_all(text.as_bytes()).and_then(|()| screen.flush());
 }

@@ -48,7 +48,7 @@ fn run(tool: &Tool, words: impl Iterator<Item = OsString>) -> ExitCode {
     let mut console = Console::standard();
     let code = tool.run(&arguments, &mut console);
     console.flush();
-    // The operating system keeps only the low eight bits of an exit code, as it does for the Java tools.
+    // Truncate the exit code to its low eight bits, as the operating system does for Kafka's Java tools.
     ExitCode::from((code & 0xff) as u8)
 }
 

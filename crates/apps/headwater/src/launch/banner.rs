@@ -11,7 +11,7 @@ use crate::remote::Endpoint;
 pub const GROUP_FEATURES: [(&str, &str); 2] =
     [("share.version", "share groups"), ("streams.version", "streams groups")];
 
-/// The text for `node`; `ending` says how it is stopped.
+/// Builds the banner that is printed when `node` is ready. `ending` is the text that tells the user how to stop the node.
 pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -> String {
     let metrics = node.metrics.as_deref().map(|it| Endpoint::parse(it).url());
     let services = node.services.as_ref().map(|url| format!("  console     {url}\n")).unwrap_or_default();
@@ -28,7 +28,7 @@ pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -
     text + origin + &next_steps(node, program, ending)
 }
 
-/// The text for the nodes of one cluster.
+/// Builds the banner that is printed when a multi-node cluster is ready, with each node's address and data directories.
 pub fn of_cluster(nodes: &[Running], program: &str, ending: &str) -> String {
     let mut text = format!("A cluster of Headwater {} is ready.\n\n", env!("CARGO_PKG_VERSION"));
     for node in nodes {

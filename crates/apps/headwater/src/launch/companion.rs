@@ -20,7 +20,7 @@ const SIGNALLED: i32 = 128;
 /// A command, with the environment variables that pass the node's address to it.
 #[derive(Debug, Default)]
 pub struct ChildCommand {
-    /// The program and its arguments.
+    /// The child process's program name, followed by its arguments.
     pub words: Vec<OsString>,
     /// The names of the environment variables that pass the node's address to the child command.
     pub variables: Vec<String>,
@@ -60,7 +60,7 @@ impl ChildCommand {
                 Either::First(Ok(status)) => return Ok(code(status.map_err(about)?)),
                 Either::First(Err(closed)) => return Err(Failure::about(program.display(), closed)),
                 Either::Second(Ok(Signal::Interrupt)) => {}
-                // Errors are ignored, because the command may have exited already.
+                // Terminate the child command on this signal. Ignore errors, because the child may have exited already.
                 Either::Second(Ok(_)) => drop(terminate(pid)),
                 Either::Second(Err(error)) => return Err(Failure::about("signals", error)),
             }

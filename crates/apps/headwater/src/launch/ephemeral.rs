@@ -92,7 +92,8 @@ fn keeper(path: &Path) -> io::Result<Child> {
     command.spawn()
 }
 
-/// `headwater remove-at-end DIR`: waits for the end of standard input, then deletes.
+/// Implements `headwater remove-at-end DIR`: waits until a temporary node exits, which closes standard input, then deletes its port file
+/// and data directory.
 pub fn remove_at_end(path: &Path) -> Result<ExitCode, Failure> {
     let is_ours = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(PREFIX));
     if !is_ours || !path.is_absolute() {

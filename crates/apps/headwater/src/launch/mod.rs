@@ -42,7 +42,7 @@ pub const STANDARD_OUTPUT: &str = "-";
 pub struct Ready<'a> {
     /// The command, as `headwater list` shows it.
     pub command: &'static str,
-    /// File that gets the port; `-` is standard output.
+    /// The file to which the node writes its port once it is ready; `-` means standard output.
     pub port_file: Option<PathBuf>,
     /// Print the banner on standard output. Otherwise readiness is only logged.
     pub banner: bool,
@@ -50,7 +50,7 @@ pub struct Ready<'a> {
     pub is_new_cluster: bool,
     /// A listener for clients on 127.0.0.1 also binds `::1`.
     pub ipv6_loopback: bool,
-    /// The node belongs to the process that started it, such as a test.
+    /// Whether the node belongs to the process that started it, such as a test.
     pub owned: bool,
     /// Whether startup fails if the node's run file cannot be written, because another process waits for that file to find the node.
     pub must_be_found: bool,
@@ -168,7 +168,7 @@ async fn serve_until_stopped(
         tracing::warn!(%error, "`headwater list` does not know where this node listens");
     }
     let _port_file = announce(&this, ready)?;
-    // Kafka's exact message, for tools that wait for it in a broker's log.
+    // Log Kafka's exact startup message, "Kafka Server started", because some tools wait for it in a broker's log.
     let metrics = this.metrics.as_deref().unwrap_or("off");
     tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
     *supervisor = services.map(|bound| child::spawn(bound, &this, run_file)).transpose()?;

@@ -28,7 +28,7 @@ pub struct Running {
     pub command: String,
     /// The listeners as `NAME://HOST:PORT`, the main client listener first. Empty while the node starts.
     pub listeners: Vec<String>,
-    /// `log.dirs`.
+    /// The running node's log directories (`log.dirs`).
     pub data: Vec<String>,
     /// The metrics address as `HOST:PORT`, prefixed with `https://` if it uses TLS.
     pub metrics: Option<String>,
@@ -132,7 +132,7 @@ impl Running {
     }
 }
 
-/// A node's run file, which is deleted on drop.
+/// The locked file through which `headwater` commands discover a running node. It is deleted on drop.
 #[derive(Debug)]
 pub struct RunFile {
     path: PathBuf,

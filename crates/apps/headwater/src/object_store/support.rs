@@ -3,7 +3,7 @@
 
 use super::{BACKEND, BUCKET, KEY_PREFIX, ROOT};
 
-/// A name that ends with a dot matches all settings that start with it.
+/// The object store settings that Headwater implements. An entry that ends with a dot matches all settings with that prefix.
 const USED: &[&str] = &[
     BACKEND,
     ROOT,

@@ -1,4 +1,4 @@
-//! Helpers for the short commands that use an admin client.
+//! Helpers for the `headwater` subcommands, such as `topics`, that use an admin client.
 
 use headwater_client::admin::IsolationLevel;
 use headwater_client::{Admin, ErrorCode};

@@ -15,7 +15,8 @@ const VARIABLE: &str = "KAFKA_CONNECT_URL";
 /// Where `connect-standalone` and `connect-distributed` listen by default.
 const DEFAULT_URL: &str = "http://127.0.0.1:8083";
 
-/// The worker at `url` or in the environment, or else that of a node of this user, or else the one at Kafka's usual port.
+/// Returns a REST client for a Connect worker. The URL is the first available of: `url`, the environment variable, a running local node
+/// of the cluster, and (without `--server`) Kafka Connect's default URL.
 pub fn find(url: Option<&str>, server: &ServerOption) -> Result<JsonClient, Failure> {
     let file = server.command_config.as_deref();
     let servers = servers::named(server.server.as_deref(), file)?;

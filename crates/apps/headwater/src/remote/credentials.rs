@@ -23,7 +23,7 @@ pub fn file_for(servers: &str) -> Option<String> {
     servers.split(',').find_map(|address| node_at(address.trim())?.client_config)
 }
 
-/// The node with this address for clients or for controllers.
+/// Finds the running local node whose client or controller listener has this address.
 pub fn node_at(address: &str) -> Option<Running> {
     let (host, port) = address::split(address).ok()?;
     let is_there = |listener: &String| listener.split_once("://").is_some_and(|(_, own)| own == address);

@@ -46,7 +46,7 @@ pub fn ask<T, F: Future<Output = Result<T, Failure>>>(
     question: impl FnOnce(Runtime, Properties) -> F,
 ) -> Result<T, Failure> {
     let servers = addresses(server)?;
-    // One reachable broker is enough to discover the others.
+    // Fail early only if no bootstrap server accepts a connection; one reachable broker is enough to discover the others.
     first_reachable(&servers, CONNECT_TIMEOUT).map_err(|failure| {
         Failure(format!(
             "{failure}\nIs a broker running there? `headwater start` starts one, --server HOST:PORT names another."

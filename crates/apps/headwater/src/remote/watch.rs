@@ -1,4 +1,4 @@
-//! Ends a short command that cannot succeed, with the cause, instead of retrying for minutes.
+//! A watchdog that fails a stalled `headwater` client command with the diagnosed cause, instead of letting it retry for minutes.
 
 use headwater_client::config::{ClientConfig, Properties};
 use headwater_client::{ErrorCode, Producer, Runtime};

@@ -1,4 +1,4 @@
-//! The settings of the host and of each service, for the manual.
+//! Exports the setting definitions of the service host and of each service as JSON, for the manual.
 
 use headwater_base::config::{Definition, Fallback};
 use headwater_host::HOST_SETTINGS;

@@ -1,4 +1,5 @@
-//! The broker's schema validation: the registry's state (`headwater-subjects`) and its codecs (`headwater-schema`).
+//! Implements broker-side schema validation of produced records, using the registry state from `headwater-subjects` and the record codecs
+//! from `headwater-schema`.
 //!
 //! A record value must use a schema registered under its subject. Soft-deleted versions count, because running producers cache schema
 //! ids. Keys are validated only if the subject `TOPIC-key` exists, because most topics with schemas have plain keys. A subject is

@@ -57,7 +57,7 @@ impl MetaProperties {
         Ok(Self { version, cluster_id, node_id, directory_id })
     }
 
-    /// The entries in the order of their names, as kafka-storage shows them.
+    /// Formats the `meta.properties` entries as `{name=value, …}`, sorted by name, as `kafka-storage` prints them.
     pub fn shown(&self) -> String {
         let node_key = if self.version == 0 { "broker.id" } else { "node.id" };
         let mut entries = BTreeMap::from([("version", self.version.to_string())]);

@@ -1,4 +1,4 @@
-//! The error of formatting.
+//! The errors that can occur when storage directories are formatted.
 
 use crate::failure::Failure;
 

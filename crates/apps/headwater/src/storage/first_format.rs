@@ -1,4 +1,4 @@
-//! A first start formats the log directories.
+//! Formats a node's log directories automatically at startup if none of them is formatted yet.
 
 use std::collections::BTreeMap;
 use std::path::Path;

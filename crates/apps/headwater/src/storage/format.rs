@@ -55,7 +55,8 @@ pub fn directories(config: &NodeConfig) -> Vec<String> {
     directories
 }
 
-/// The node itself as the only member of its quorum.
+/// Builds the voter entry that makes this node the only member of its quorum, from its first advertised controller listener and a new
+/// directory id.
 pub fn standalone(config: &NodeConfig) -> Result<Voter, Failure> {
     let listener = config
         .listeners
@@ -79,9 +80,9 @@ enum DirectoryState {
 
 /// A line of the formatter's output.
 pub enum Progress {
-    /// What happens to the directories.
+    /// A progress message saying that a log directory is being formatted, is already formatted, or is skipped.
     Step(String),
-    /// The list of bootstrap records.
+    /// The output line that shows the new cluster's bootstrap metadata records.
     BootstrapRecords(String),
 }
 

@@ -1,4 +1,5 @@
-//! `headwater storage info` (`StorageTool.infoCommand`).
+//! `headwater storage info`: prints the configured log directories, their `meta.properties` and any problems, like Kafka's
+//! `StorageTool.infoCommand`.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -14,7 +15,7 @@ pub struct Report {
     pub directories: Vec<String>,
     /// The `meta.properties` of the first formatted directory.
     pub metadata: Option<MetaProperties>,
-    /// One sentence for each problem.
+    /// The problems found in the log directories, one sentence each.
     pub problems: Vec<String>,
 }
 

@@ -49,7 +49,7 @@ fn loopback_and_wildcard_listeners_serve_both_families() {
 
 #[test]
 fn a_port_that_is_taken_on_ipv6_is_a_warning() {
-    // The port has to be free on IPv4, which the system does not check when it picks one for IPv6.
+    // Bind IPv6 ports until one is also free on IPv4, which the system does not check when it picks an IPv6 port.
     let mut taken = (0..100).filter_map(|_| TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).ok());
     let is_free =
         |it: &TcpListener| TcpListener::bind(("127.0.0.1", it.local_addr().unwrap().port())).is_ok();

@@ -104,7 +104,7 @@ fn partitions_are_added_while_others_are_written_and_read() {
         for count in 2..=9 {
             assert_eq!(grow(&mut admin, "t", count), (ErrorCode::None, None));
             assert_eq!(grow(&mut admin, "quiet", count), (ErrorCode::None, None));
-            // After the response, the new partition is immediately available on any connection.
+            // Check that a new partition accepts records on another connection as soon as CreatePartitions has responded.
             let answer = node.client().produce("t", -1, &[(count - 1, batch(&["new"]))]).remove(0);
             assert_eq!((answer.error_code, answer.base_offset), (0, 0), "partition {}", count - 1);
         }
@@ -163,7 +163,8 @@ fn a_controller_listener_serves_only_controller_apis() {
     node.stop();
 }
 
-/// A cluster with static voters, so that kraft.version is 0.
+/// Configures and formats a single node with `controller.quorum.voters`, so that `kraft.version` is 0. Returns its properties file and
+/// broker address.
 pub fn static_voters(folder: &TestDir) -> (PathBuf, SocketAddr) {
     // The ports are not reserved until the node binds them. If another process takes one, the test fails with a clear error.
     let free = headwater_testkit::unused_address;

@@ -1,4 +1,4 @@
-//! Compaction concurrent with client and admin requests.
+//! Tests log compaction while client and admin requests run against the same topic.
 
 use std::time::Duration;
 

@@ -252,7 +252,7 @@ pub fn batch(values: &[&str]) -> Vec<u8> {
     batch_of(BatchOptions::default(), values)
 }
 
-/// A batch of an idempotent producer.
+/// Encodes a record batch of `values` with an idempotent producer's id, epoch and base sequence.
 pub fn sequenced(producer_id: i64, epoch: i16, base_sequence: i32, values: &[&str]) -> Vec<u8> {
     let options = BatchOptions {
         producer_id: ProducerId(producer_id),

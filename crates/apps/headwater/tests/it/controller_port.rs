@@ -1,4 +1,4 @@
-//! The controller's port is chosen once: other voters find the node by it.
+//! Tests that a node keeps its controller port across restarts, because the other voters connect to that port.
 
 use std::net::{SocketAddr, TcpListener, TcpStream};
 

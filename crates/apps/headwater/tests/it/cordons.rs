@@ -56,7 +56,7 @@ fn cordoned_directories_get_nothing_new() {
     client.create_topic("c", 2, &[]);
     assert_eq!(counts(&folder), [4, 1, 4], "a restart forgets no cordon");
     cordon(&mut client, Some("*"));
-    // The controller learns of the cordon from the next heartbeat. Until then a topic can still be created.
+    // Retry until topic creation is rejected: the controller learns of cordoned log directories only from the next heartbeat.
     wait_until("the refusal", || {
         let error = create(&mut client, "d");
         if error == 0 {
@@ -95,7 +95,7 @@ fn static_cordons_apply_from_the_first_partition() {
         assert_eq!(metrics.get(name, &[("logDirectory", dir.as_str())]), cordoned, "{dir}");
     }
     node.stop();
-    // If all directories are cordoned, the controller learns that from the first heartbeat.
+    // Restart with all log directories cordoned. The first heartbeat tells the controller, so topic creation fails.
     let all = [&file[0], "cordoned.log.dirs=*"];
     let node = Node::start_with(&folder, &all);
     let mut client = node.client();

@@ -1,4 +1,4 @@
-//! `headwater demo`, and the JSON of the short commands on its data.
+//! Tests of `headwater demo`, and of the JSON that other `headwater` commands print for the demo's data.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};

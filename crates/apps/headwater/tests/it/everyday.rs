@@ -1,4 +1,4 @@
-//! The short commands: `topics`, `produce`, `consume`, `groups`.
+//! Tests of the `headwater topics`, `produce`, `consume` and `groups` commands.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -60,7 +60,7 @@ fn short_commands_manage_topics_records_and_groups() {
     assert_eq!(run("topics delete more", ""), (0, "Deleted topic more\n".to_owned()));
     let (code, said) = run("consume more", "");
     assert!(code == 1 && said.starts_with("There is no topic more."), "{said}");
-    // Successes are reported even if other topics fail.
+    // A command that deletes several topics reports the successful deletions even if another topic's deletion fails.
     assert_eq!(run("topics create last", "").0, 0);
     let (code, said) = run("topics delete more last", "");
     assert!(code == 1 && said.contains("Deleted topic last\n") && said.contains("no topic more."), "{said}");

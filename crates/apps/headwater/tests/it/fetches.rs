@@ -13,7 +13,7 @@ use crate::node::{Node, TestDir};
 const LARGE: usize = 50_000;
 const MUCH: i32 = 50 << 20;
 
-/// Partition, offset, and maximum bytes.
+/// One partition of a test Fetch request: the partition index, fetch offset and maximum bytes.
 type PartitionFetch = (i32, i64, i32);
 
 pub fn request(topic: &str, wanted: &[PartitionFetch]) -> FetchRequest {

@@ -84,7 +84,7 @@ fn p4_nested_empty_arrays_are_charged_for_what_they_decode_to() {
     let mut healthy = node.client();
     assert!(healthy.is_served());
     let before = node.resident_kib();
-    // CreateTopics v5: 4 MB of topics with nothing in them, which decode to many times as much.
+    // Build a CreateTopics v5 request with 4 MB of empty topic entries, which take many times more memory once decoded.
     let topics = 400_000u32;
     let mut body = Vec::new();
     let mut length = topics + 1;

@@ -1,11 +1,12 @@
-//! The idempotent producer: sequences, the last five batches, epochs, also across restarts.
+//! Tests how the broker handles idempotent producers, also across restarts: sequence checks, deduplication of the last five batches, and
+//! producer epochs.
 
 use headwater_base::error_code::ErrorCode;
 
 use crate::client::{Client, sequenced};
 use crate::node::{Node, TestDir};
 
-/// Error code and base offset of a batch of `count` records from `base_sequence` on.
+/// Produces an idempotent batch of `count` records that starts at `base_sequence`, and returns the response's error code and base offset.
 fn send(
     client: &mut Client,
     producer: i64,
@@ -31,7 +32,7 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
     for i in 0..7 {
         assert_eq!(send(&mut client, producer, 0, 2 * i, 2), (ErrorCode::None, i64::from(2 * i)));
     }
-    // Duplicates of the last five batches succeed, with their original offsets.
+    // Resending any of the idempotent producer's last five batches succeeds and returns the batch's original offset.
     for i in 2..7 {
         assert_eq!(send(&mut client, producer, 0, 2 * i, 2), (ErrorCode::None, i64::from(2 * i)));
     }

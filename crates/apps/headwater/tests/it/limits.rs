@@ -1,4 +1,4 @@
-//! Connection limits, as clients observe them (case E1).
+//! Tests the broker's connection limits as clients observe them (failure case E1).
 
 use std::io::Read;
 use std::net::SocketAddr;

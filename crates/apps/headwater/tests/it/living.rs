@@ -148,7 +148,7 @@ fn nothing_is_left_of_a_node_for_a_test() {
     let (code, said) = home.run(&format!("start --ephemeral --override num.partitions=x --port-file {port}"));
     assert!(code == 1 && home.is_clean(), "{said}");
 
-    // The node exits with its parent process, however that ends.
+    // Check that a node started with `--with-parent` exits when its parent process ends, for whatever reason.
     let start = format!(
         "{} start --ephemeral --with-parent --quiet --listen 127.0.0.1:0 --port-file {} & wait",
         env!("CARGO_BIN_EXE_headwater"),

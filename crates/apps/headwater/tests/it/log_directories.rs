@@ -245,7 +245,7 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
         wait_until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
     }
     assert!(was_seen_under_way, "no move was ever caught");
-    // Requesting the current directory cancels a move.
+    // A request to move a replica to the log directory that it is already in cancels the pending move.
     let mut client = node.client();
     let here = there(&mut client);
     let other = if here == "d0" { "d1" } else { "d0" };
@@ -334,7 +334,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
             ["t", "u"].map(|topic| lying(client, topic).iter().filter(|it| it.4).map(|it| it.2).sum::<i64>());
         both[0] + both[1]
     };
-    // The throttle applies to the sum of both moves.
+    // Check that the throttle limits the combined rate of two concurrent moves between log directories.
     throttle(&mut client, Some("400000"));
     let begun = Instant::now();
     assert_eq!(alter(&mut client, "t", &path(&folder, 1)), 0);
@@ -344,7 +344,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     let bytes = copied(&mut client);
     let most = 3_000_000 + (400_000.0 * begun.elapsed().as_secs_f64()) as i64;
     assert!(bytes < most && bytes < 6_000_000, "{bytes} bytes in {:?}", begun.elapsed());
-    // Set a very low rate and then remove it. Each change takes effect within a second.
+    // Throttle the log directory moves to 1 byte per second, then remove the throttle. Each change applies within a second.
     throttle(&mut client, Some("1"));
     std::thread::sleep(Duration::from_millis(1_500));
     let before = copied(&mut client);

@@ -1,4 +1,4 @@
-//! The log lines for rejected requests and for a node's start.
+//! Tests the messages that a node logs at startup and when it rejects requests.
 
 use std::process::Command;
 

@@ -1,4 +1,4 @@
-//! The operator's commands after the only replica of a partition has lost a segment.
+//! Tests the operator commands that report and accept data loss after a partition's only replica has lost a segment.
 
 use std::path::Path;
 use std::process::Command;

@@ -343,7 +343,7 @@ fn controllers_from_files_are_changed_with_kafkas_tool() {
     for port in 21041..=21043 {
         user.until("list", &format!("{port}  ready"));
     }
-    // Use the controller that is not the leader.
+    // Bootstrap the quorum tool from controller 3, which is not the leader, so that the tool has to find the leader.
     let tool = |words: &str| format!("kafka-metadata-quorum --bootstrap-controller HOST:21043 {words}");
     let add = tool("--command-config 3.properties add-controller");
     user.until(&tool("describe --replication"), "Observer");

@@ -1,4 +1,4 @@
-//! Metadata: topics by name and by id.
+//! Tests of Metadata requests that select topics by name and by topic id.
 
 use headwater_base::Uuid;
 use headwater_base::error_code::ErrorCode;
@@ -40,7 +40,7 @@ fn one_id_makes_it_a_request_by_ids() {
     let id = topics[0].1;
     assert_eq!(topics, [(t.clone(), id, ErrorCode::None)], "asked for twice, answered once");
     let unknown = Uuid::from_random(1, 2);
-    // The Java client sends an empty name beside the id.
+    // Check that a topic name sent with a topic id is ignored, because the Java client sends an empty name with each id.
     for name in [None, Some(""), Some("not-created")] {
         let answer = ask(&mut client, 13, &[(name, id)]);
         assert_eq!(answer, (ErrorCode::None, vec![(t.clone(), id, ErrorCode::None)]), "{name:?}");

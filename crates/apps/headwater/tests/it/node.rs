@@ -146,7 +146,7 @@ impl Node {
         line.split_whitespace().nth(1).unwrap().parse().unwrap()
     }
 
-    /// SIGKILL.
+    /// Kills the node's process with SIGKILL and waits for it to exit.
     pub fn kill(mut self) {
         self.child.kill().unwrap();
         self.child.wait().unwrap();

@@ -1,4 +1,4 @@
-//! Balancing, rolling restarts, backups and advice, on real processes.
+//! End-to-end tests of replica balancing, rolling restarts, backups and `headwater doctor`, against real node processes.
 
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -18,7 +18,7 @@ fn json(user: &User, words: &str) -> Value {
     serde_json::from_str(said.lines().next().unwrap()).unwrap_or_else(|_| panic!("{said}"))
 }
 
-/// Runs a client of the node at a port of the user's address.
+/// Runs `work` with the client properties for the test node that listens on `port`, and panics if it fails.
 fn client<T>(
     user: &User,
     port: u16,

@@ -101,7 +101,7 @@ fn a_long_poll_does_not_keep_the_next_request_from_starting() {
     a_poll_of(1);
 }
 
-/// A fetch of this many partitions is read on an I/O thread, in several rounds.
+/// Uses 700 partitions, so that the broker reads the Fetch on an I/O thread, in several rounds.
 #[test]
 fn a_long_poll_of_many_partitions_is_woken_by_the_last_one() {
     a_poll_of(700);
@@ -128,7 +128,7 @@ fn a_poll_of(partitions: i32) {
     };
     let (begun, last) = (Instant::now(), partitions - 1);
     let first = client.send(ApiKey::Fetch, 12, &fetch);
-    // The produce request after the delayed fetch is processed, and completes the fetch.
+    // Send a Produce on the same connection while the Fetch waits. The broker must process it, which completes the Fetch.
     let second = client.send(ApiKey::Produce, 9, &produce_request("t", -1, &[(last, batch(&["x"]))]));
     let (answered, fetched): (i32, FetchResponse) = client.receive_as(ApiKey::Fetch, 12);
     assert_eq!(answered, first);

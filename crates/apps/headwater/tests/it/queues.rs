@@ -1,4 +1,4 @@
-//! Share groups in clusters of real processes.
+//! End-to-end tests of share groups, on clusters whose nodes are real processes.
 
 use std::collections::BTreeSet;
 use std::ops::Range;

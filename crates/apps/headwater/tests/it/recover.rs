@@ -133,7 +133,7 @@ fn a_node_with_newer_metadata_names_what_it_loses_by_rejoining() {
     assert!(!plan.contains("safe-0"), "{plan}");
 }
 
-/// Three controllers with static voters, and broker 4.
+/// Writes the properties files and formats the storage of a test cluster: controllers 1 to 3 as static voters, and broker 4.
 fn format_from_files(user: &User) {
     for id in 1..=4 {
         let (role, listener) = if id < 4 { ("controller", "CONTROLLER") } else { ("broker", "PLAINTEXT") };
@@ -171,7 +171,7 @@ fn a_survivor_that_missed_records_reuses_no_epoch_and_no_producer_id() {
     user.until("list", "21001  ready");
     let produce = |topic: &str, line: &str| user.produce(&format!("{topic} -s HOST:21004"), line);
     produce("t", "000");
-    // A restart makes controller 1 catch up, so its log has the topic.
+    // Restart controller 1 to make it catch up, so that its metadata log has the new topic before it stays down.
     stop(first);
     stop(ready_server(&user, 1));
     for line in ["001", "002"] {
@@ -193,7 +193,7 @@ fn a_survivor_that_missed_records_reuses_no_epoch_and_no_producer_id() {
         said.lines().filter(|line| line.starts_with("Leader")).collect::<String>()
     };
     let before = quorum();
-    // Start the former voters twice: state stored by the first attempt must not let them join.
+    // Start the former voters twice, to check that state left by a refused start does not let them join the new quorum.
     for _ in 0..2 {
         for former in [2, 3].map(|id| server(&user, id)) {
             says(&ended(former).1, &[FORMER_VOTER]);

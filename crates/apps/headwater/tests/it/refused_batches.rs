@@ -1,4 +1,4 @@
-//! Batches that must not be appended.
+//! Tests that the broker rejects invalid produced batches, such as those with a wrong CRC or length, and does not append them.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::ApiKey;
@@ -124,7 +124,7 @@ fn r4_compressed_records_that_are_damaged_or_too_large() {
             UNKNOWN,
         ));
     }
-    // 300 MB of one letter, compressed to a few kilobytes.
+    // Add a decompression bomb: 300 MB of one repeated letter, which compresses to a few kilobytes.
     let bomb = compressed(Codec::Zstd, &"x".repeat(300 << 20));
     assert!(bomb.len() < 100_000, "{}", bomb.len());
     cases.push(("bomb", bomb, BOMB));
@@ -296,7 +296,7 @@ fn acks_that_do_not_exist_and_topics_that_do_not_exist() {
     let refused = client.produce("nowhere", 1, &[(0, batch(&["x"]))]).remove(0);
     assert_eq!(code(&refused), ErrorCode::UnknownTopicOrPartition);
     client.create_topic("two", 1, &[("min.insync.replicas", "2")]);
-    // `min.insync.replicas` is capped at the replication factor, so one replica is enough.
+    // acks=all must succeed with one replica, because `min.insync.replicas` is capped at the replication factor.
     let taken = client.produce("two", -1, &[(0, batch(&["x"]))]).remove(0);
     assert_eq!(code(&taken), ErrorCode::None);
 }

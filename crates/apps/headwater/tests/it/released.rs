@@ -24,7 +24,8 @@ const UNPACKED_MAX: usize = 64 << 20;
 /// How long reading one partition may take on a busy machine.
 const READ_LIMIT: Duration = Duration::from_secs(120);
 
-/// Keeps the offsets in the archives, which would otherwise expire after a week because their groups are empty.
+/// The setting that keeps the committed offsets in the archived data of past releases. They would otherwise expire after a week, because
+/// their groups are empty.
 pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
 
 /// Expires producer state at once, except that of producers with an open transaction.
@@ -59,7 +60,7 @@ fn open(folder: &TestDir, name: &str) -> Node {
     Node::start_as(folder, server)
 }
 
-/// How clients reach the node or the cluster that has opened a directory.
+/// The bootstrap address and client properties file of a node or cluster that runs on an earlier release's data directory.
 struct Access {
     address: String,
     /// The `client.properties` of a secured directory.
@@ -155,7 +156,8 @@ fn without_leaders(description: &str) -> String {
     description.lines().map(row).collect()
 }
 
-/// Everything that a user can read of a node, in a form that does not depend on when it is read.
+/// Dumps a node's user-visible state, such as topics and records, as text without timing-dependent parts such as leaders and compaction
+/// progress.
 fn contents(node: &Access) -> String {
     let mut text = without_leaders(&tool(node, "kafka-topics --describe --exclude-internal"));
     let starts = tool(node, "kafka-get-offsets --exclude-internal-topics --time earliest");

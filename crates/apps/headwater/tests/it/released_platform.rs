@@ -77,7 +77,7 @@ impl Platform {
         query.query_map([], |row| Ok(row.get::<_, String>(0)? + "\n"))?.collect()
     }
 
-    /// The rows of the windowed table, or the error of the pull query.
+    /// Runs a pull query on the windowed table `minutes`, and returns its sorted CSV output or its error message.
     fn windows(&self) -> String {
         let output = self.0.headwater("sql --format csv -e").arg("SELECT * FROM minutes").output().unwrap();
         let text = if output.status.success() { output.stdout } else { output.stderr };
@@ -95,7 +95,7 @@ fn sorted(text: &str) -> Vec<&str> {
     lines
 }
 
-/// Polls a table until its counts in this column cover all 500 sales.
+/// Calls `read` until the counts in column `column` of its output add up to the test's 500 sales records, and returns that output.
 fn when_complete(column: usize, read: impl Fn() -> String) -> String {
     let start = Instant::now();
     loop {

@@ -1,4 +1,4 @@
-//! Stops, kills, damaged files, and two processes that want one directory.
+//! Tests of node restarts after clean stops, kills and file corruption, and of two processes that use the same data directory.
 
 use std::time::Duration;
 
@@ -190,7 +190,7 @@ fn a_port_conflict_is_reported_clearly() {
     let other = TestDir::new();
     let mut command = command(&other, &[]);
     command.args(["--listen", &node.address.to_string()]);
-    // The command already has `--listen`, and a repeated option must be an error.
+    // Expect this start to fail: the base command already has `--listen`, and repeating an option is an error.
     let output = command.output().unwrap();
     assert!(!output.status.success());
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_headwater"));
@@ -216,7 +216,7 @@ fn everything_is_there_after_many_stops_and_kills() {
     }
 }
 
-/// A single node is killed after writes with acks=1 and without waiting for a sync.
+/// A single node is killed after writes that did not wait for a disk sync. After the restart it must promptly serve all of those records.
 #[test]
 fn x5_a_killed_node_serves_at_once_and_has_everything() {
     let folder = TestDir::new();

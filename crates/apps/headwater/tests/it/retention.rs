@@ -136,7 +136,7 @@ fn dates(client: &mut Client, topic: &str) -> Vec<(i64, i64, String)> {
 
 #[test]
 fn records_of_before_1970_are_kept_found_and_compacted() {
-    // Go's zero time, which Go programs send if they set no timestamp.
+    // January 1 of year 1 in Unix milliseconds: Go's zero time, which Go producers send if they set no timestamp.
     const YEAR_1: i64 = -62_135_596_800_000;
     let folder = TestDir::new();
     let quick = [&QUICK[..], &["log.cleaner.backoff.ms=10"]].concat();
@@ -150,7 +150,7 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
         let part = client.produce_one("old", dated(*time, "key", &offset.to_string()));
         assert_eq!((part.error_code, part.base_offset), (0, offset as i64), "{time}");
     }
-    // Time retention deletes a record dated 1970. If all timestamps are earlier, it uses the file's modification time.
+    // Retention deletes a record with timestamp 0. Only a segment with all timestamps before 1970 is aged by its file time instead.
     client.create_topic("of-1970", 1, &[hour]);
     client.produce_one("of-1970", dated(0, "key", "value"));
     wait_until("retention by time", || offset_at(&mut client, "of-1970", -2).0 == 1);
@@ -269,7 +269,7 @@ fn epochs_end_where_the_log_begins_now() {
     let first = before.iter().find(|it| it.2 == 20).copied().expect("the first epoch");
     assert!(before.iter().any(|it| it.2 == 40), "{before:?}");
     assert_eq!(delete_records(&mut client, "t", 0, 30), (30, 0));
-    // The epoch before the log start offset is removed. A request for it returns the start offset of the first known epoch.
+    // DeleteRecords dropped the first leader epoch, so OffsetForLeaderEpoch for it now returns the new log start offset.
     assert_eq!(end_of(&mut client, first.1), (0, first.1, 30));
 }
 

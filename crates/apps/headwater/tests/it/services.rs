@@ -1,4 +1,4 @@
-//! The services as a child process of a node, and as a command of their own.
+//! Tests running the hosted services both as a node's child process and as a standalone command.
 //!
 //! The service `crashes`, which these tests call, exists only in debug builds and only with `HEADWATER_TEST_CRASHES`.
 
@@ -32,7 +32,8 @@ impl User {
         command
     }
 
-    /// Both output streams of a command that ends with this code.
+    /// Runs a `headwater` command line, asserts that it exits with `code`, and returns its standard output followed by its standard
+    /// error.
     #[track_caller]
     fn run(&self, code: i32, line: &str) -> String {
         let output = self.command(line).output().unwrap();

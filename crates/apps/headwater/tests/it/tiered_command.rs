@@ -1,4 +1,4 @@
-//! `headwater tiered` and the directory store, on a running node.
+//! Tests the `headwater tiered` command against a running node that uses a local directory as its remote storage.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! `start --tiered-storage`, and the protection of the remote log metadata topic.
+//! Tests `headwater start --tiered-storage`, and that the `__remote_log_metadata` topic is protected against unsafe changes.
 
 use crate::membership::{User, says};
 

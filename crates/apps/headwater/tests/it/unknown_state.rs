@@ -1,4 +1,5 @@
-//! The operator's commands with a frozen node, a hidden topic, and a broker that dies during a balance.
+//! Tests the operator commands when part of the cluster's state is unknown: a node is unresponsive, ACLs hide a topic, or a broker dies
+//! while replicas are balanced.
 
 use std::process::Command;
 
@@ -7,7 +8,8 @@ use crate::membership::{User, says};
 const SERVER: &str = "--bootstrap-server HOST:9092";
 const CLUSTER: &str = "start --cluster 3 --listen HOST:9092 --background --services off";
 
-/// One voter and a second broker with an authorizer. Several voters could not elect a leader without `super.users`.
+/// Starts two nodes with an authorizer but no `super.users`. Only the first is a voter, because several voters could not elect a leader
+/// without `super.users`.
 pub fn start_two_without_super_users(user: &User, options: &str) {
     for node in ["--data one --listen HOST:9092", "--data two --listen HOST:9093 --join HOST:9092"] {
         user.ok(&format!(
@@ -104,7 +106,7 @@ fn the_doctor_finds_state_topics_that_a_wildcard_acl_exposes() {
 fn a_user_without_describe_on_the_cluster_is_not_told_that_it_is_healthy() {
     let user = User::with_own_address();
     start_two_without_super_users(&user, "--background --services off");
-    // The nodes are anonymous too, and need CLUSTER_ACTION.
+    // Grant CLUSTER_ACTION to all users, because the nodes also connect to each other as the anonymous user.
     user.ok(&format!(
         "kafka-acls {SERVER} --add --cluster --allow-principal User:* --operation ClusterAction"
     ));
@@ -116,7 +118,7 @@ fn a_user_without_describe_on_the_cluster_is_not_told_that_it_is_healthy() {
     for command in ["cluster can-stop 2", "doctor --interval-s 0"] {
         user.refused(command, cause);
     }
-    // The report of a sole broker is requested in another way.
+    // Repeat the check with only one broker running, because `status` then requests the integrity report in a different way.
     user.ok("stop 9093");
     says(&user.until(&status, "1 active"), &[cause]);
 }

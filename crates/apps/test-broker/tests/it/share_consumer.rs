@@ -1,4 +1,4 @@
-//! The share consumer of the Rust client against a node.
+//! Tests of the Rust client's share consumer against a test broker.
 
 use std::pin::pin;
 use std::task::{Context, Waker};
@@ -14,7 +14,7 @@ use headwater_test_broker::TestBroker;
 const PATIENCE: Duration = Duration::from_secs(60);
 const EXPLICIT: (&str, &str) = ("share.acknowledgement.mode", "explicit");
 
-/// The topic `jobs` with five records, and the group `workers`, which starts at its beginning.
+/// A test fixture with the topic `jobs`, which has five records, and the share group `workers`, which starts at the earliest offset.
 struct Queue {
     runtime: Runtime,
     address: String,

@@ -22,7 +22,7 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    /// Matches every resource.
+    /// The ACL filter that matches every resource.
     pub(super) const EVERYTHING: Self =
         Self { kind: AclResourceType::Any, name: None, pattern: PatternType::Any };
 
@@ -229,7 +229,7 @@ fn operation(text: &str) -> AclOperation {
     AclOperation::ALL.iter().copied().find(is_named).unwrap_or(AclOperation::Unknown)
 }
 
-/// The principals of an option.
+/// Returns the principals given for the command-line option `name`, checking that each has the form `type:name`.
 pub(super) fn principals(options: &OptionSet<'_>, name: &str) -> Result<BTreeSet<String>, Stop> {
     let principal = |text: &String| match text.trim() {
         text if text.contains(':') => Ok(text.to_owned()),

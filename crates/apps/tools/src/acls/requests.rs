@@ -1,4 +1,4 @@
-//! The calls of the admin client, with failures as Kafka's tool reports them.
+//! Describes, creates and deletes ACLs through the admin client, and reports failures with the same exceptions as `kafka-acls`.
 
 use headwater_base::acl::{AclBinding, AclBindingFilter};
 use headwater_client::admin::Each;

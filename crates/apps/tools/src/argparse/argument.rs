@@ -21,7 +21,7 @@ pub enum Kind {
 /// The number of values that an argument takes (`nargs`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Count {
-    /// Exactly one; its value is not a list.
+    /// The argument takes exactly one value, which is stored as a single value and not as a list.
     One,
     /// Zero or one value.
     Optional,

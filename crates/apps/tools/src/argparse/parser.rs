@@ -43,7 +43,7 @@ impl Group {
     }
 }
 
-/// A sub-command.
+/// A subcommand of a tool: its name, help text and argument parser.
 #[derive(Clone, Debug)]
 pub(super) struct Command {
     pub(super) name: &'static str,
@@ -138,7 +138,7 @@ impl Parser {
         self
     }
 
-    /// The group of an argument.
+    /// The option group (a help section or a set of mutually exclusive options) that `argument` belongs to, if any.
     pub(super) fn group_of(&self, argument: &Argument) -> Option<&Group> {
         argument.group.and_then(|index| self.groups.get(index))
     }

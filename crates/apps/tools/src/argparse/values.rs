@@ -61,7 +61,7 @@ impl Values {
         self.found.get(name)
     }
 
-    /// The sub-command.
+    /// The name of the subcommand given on the command line; empty if there is none.
     pub fn command(&self) -> &str {
         match self.get("command") {
             Some(Value::Text(command)) => command,

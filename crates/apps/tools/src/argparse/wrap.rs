@@ -64,7 +64,7 @@ const HELP_COLUMN: usize = 25;
 /// If an argument's title is wider than this, its help text starts on the next line.
 const WIDEST_TITLE: usize = 21;
 
-/// An argument's title and its help.
+/// Appends one argument's entry to the help page: its flags (`title`), then its help text wrapped to `width`.
 pub fn entry(title: &str, help: &str, width: usize, page: &mut String) {
     page.push_str("  ");
     page.push_str(title);

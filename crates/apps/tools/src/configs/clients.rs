@@ -9,7 +9,7 @@ use crate::java::{hash_order, string_hash};
 use crate::json::Json;
 use crate::table::Table;
 
-/// Whether this module handles the entity type.
+/// Whether `kind` is an entity type that has client quotas: `users`, `clients` or `ips`.
 pub(super) fn has(kind: &str) -> bool {
     ["users", "clients", "ips"].contains(&kind)
 }

@@ -1,4 +1,4 @@
-//! `--describe`.
+//! `kafka-configs --describe`: prints the settings of the selected entities.
 
 use headwater_client::Admin;
 use headwater_client::ErrorKind;

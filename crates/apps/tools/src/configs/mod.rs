@@ -72,7 +72,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         options.value("bootstrap-server")?.as_deref(),
         options.value("bootstrap-controller")?.as_deref(),
     )?;
-    // Client configuration errors take precedence over entity name errors.
+    // Parse the client configuration first, so that its errors are reported before a missing entity name.
     let config = admin_config(&properties)?;
     if options.has("alter") && kinds.len() != names.len() {
         return Err(Thrown::illegal_argument("An entity name must be specified for every entity type").into());

@@ -1,4 +1,4 @@
-//! SCRAM credentials of users.
+//! Describes and alters users' SCRAM credentials for `kafka-configs`.
 
 use headwater_base::ErrorCode;
 use headwater_base::config::node::SaslMechanism;

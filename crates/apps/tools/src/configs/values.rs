@@ -1,10 +1,11 @@
-//! `--add-config` and `--add-config-file`.
+//! Parses the settings given to `kafka-configs` with `--add-config` and `--add-config-file`.
 
 use crate::cluster::load_properties;
 use crate::console::{Stop, Thrown};
 use crate::jopt::OptionSet;
 
-/// The settings to add.
+/// Collects the settings from `--add-config-file` and `--add-config`, which takes precedence, and validates the characters in their
+/// names.
 pub(super) fn to_add(options: &OptionSet<'_>) -> Result<Vec<(String, String)>, Stop> {
     let mut pairs: Vec<(String, String)> = Vec::new();
     if options.has("add-config-file") {

@@ -8,13 +8,13 @@ use crate::records::{Coordinator, read_coordinator_record};
 /// The record types to print; all others are skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CoordinatorFormatter {
-    /// Committed offsets.
+    /// Prints the offset commit records of `__consumer_offsets`.
     Offsets,
-    /// Groups of the classic protocol.
+    /// Prints the group metadata records of classic-protocol groups.
     Groups,
-    /// Share groups.
+    /// Prints only share group records (types 10 to 15), like Kafka's `ShareGroupMessageFormatter`.
     ShareGroups,
-    /// Transactional ids.
+    /// Prints the records of `__transaction_state`.
     Transactions,
 }
 
@@ -28,7 +28,7 @@ impl CoordinatorFormatter {
         }
     }
 
-    /// Appends a record without a trailing newline, as Kafka does.
+    /// Decodes a coordinator record and appends it to `out` as JSON, without a trailing newline, as Kafka's formatters do.
     pub(super) fn write(self, record: &RecordFields<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
         let Some(key) = record.key else { return Ok(()) };
         let of = match self {

@@ -113,7 +113,7 @@ fn address(data: &[u8]) -> u32 {
     data.iter().fold(0x811c_9dc5, |hash: u32, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193))
 }
 
-/// `Bytes.toString`.
+/// Formats bytes like Kafka's `Bytes.toString`: printable ASCII is kept, and backslashes and all other bytes become `\xNN`.
 fn printable(data: &[u8]) -> String {
     let mut text = String::new();
     for byte in data {

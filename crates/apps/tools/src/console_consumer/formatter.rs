@@ -77,7 +77,7 @@ impl Formatter {
             "ShareGroupMessageFormatter" => Self::Coordinator(CoordinatorFormatter::ShareGroups),
             "TransactionLogMessageFormatter" => Self::Coordinator(CoordinatorFormatter::Transactions),
             "NoOpMessageFormatter" => Self::Nothing,
-            // Kafka's `LoggingMessageFormatter` also logs each record, but at a level that its scripts hide.
+            // Use the default formatter for `LoggingMessageFormatter` too: Kafka's scripts hide the extra log lines that it writes.
             _ => Self::Default(Box::new(DefaultFormatter::new(properties, console))),
         }
     }

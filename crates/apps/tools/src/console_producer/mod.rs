@@ -92,7 +92,7 @@ fn run(
     })
 }
 
-/// The results of the records that were sent.
+/// The console producer's delivery results: errors that are not printed yet, and whether any record was written.
 #[derive(Default)]
 struct Outcomes {
     /// Errors that are not printed yet, in Kafka's log format.

@@ -11,7 +11,7 @@ use crate::jopt::OptionSet;
 use crate::json::Json;
 use crate::table::{Cell, Table};
 
-/// Removes groups.
+/// Runs `kafka-consumer-groups --delete`: deletes the selected groups and prints the results.
 pub(super) async fn groups(
     admin: &Admin,
     options: &OptionSet<'_>,

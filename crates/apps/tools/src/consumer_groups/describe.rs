@@ -158,7 +158,7 @@ fn classic_assignment(bytes: &[u8]) -> Vec<TopicPartition> {
     partitions
 }
 
-/// The coordinator of a group: `host:port`, node id.
+/// Looks up a group's coordinator, and returns its `host:port` and node id.
 pub(crate) async fn coordinator(admin: &Admin, group: &str) -> Result<(String, i32), Stop> {
     let request = FindCoordinatorRequest {
         coordinator_keys: vec![group.to_owned()],

@@ -43,7 +43,7 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow]) -> Json {
     with(group, [("partitions", Json::Array(rows.iter().map(row).collect()))])
 }
 
-/// Topics with their partitions.
+/// Converts a member's assigned partitions to a JSON array of topics, each with its sorted partition indexes.
 fn assignment(partitions: &[TopicPartition]) -> Json {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for it in partitions {

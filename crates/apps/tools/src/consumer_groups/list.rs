@@ -1,4 +1,4 @@
-//! `--list`.
+//! Implements `kafka-consumer-groups --list`, which lists the groups of all brokers, optionally filtered by state and type.
 
 use headwater_client::{Admin, ErrorKind};
 use headwater_protocol::messages::list_groups_response::ListedGroup;

@@ -6,7 +6,7 @@ use headwater_base::{PartitionIndex, TopicPartition};
 
 use crate::console::Thrown;
 
-/// Offsets of partitions.
+/// The offset to which each partition of a group is reset.
 pub(crate) type Offsets = BTreeMap<TopicPartition, i64>;
 
 /// Jackson's exception for a non-numeric cell.
@@ -55,7 +55,8 @@ fn separator(text: &str) -> char {
     [',', ';', '\t'].into_iter().find(|it| bare.contains(*it)).unwrap_or(',')
 }
 
-/// The lines that are not blank, with their numbers from 1. The first one may name the separator for a spreadsheet: `sep=;`.
+/// Splits an offset reset CSV file into the cells of each line, with line numbers from 1, skipping blank lines and a header. The first
+/// line may set the separator as in spreadsheets: `sep=;`.
 pub(crate) fn lines(text: &str) -> Vec<(usize, Cells)> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let named = text.split('\n').next().and_then(|first| first.strip_prefix("sep="));
@@ -140,7 +141,8 @@ impl Line<'_> {
     }
 }
 
-/// Reads `topic,partition,offset` if there is a `single` group and the first line has this form, else `group,topic,partition,offset`.
+/// Parses an offset reset CSV file with the columns `group,topic,partition,offset`. The group column is taken to be absent if `single`
+/// names a group and the first line is `topic,partition,offset`.
 pub(super) fn read(text: &str, single: Option<&str>) -> Result<BTreeMap<String, Offsets>, Thrown> {
     let lines = lines(text);
     let old = lines.first().is_some_and(|(_, cells)| {

@@ -1,4 +1,4 @@
-//! `--reset-offsets`.
+//! Implements `kafka-consumer-groups --reset-offsets`, which computes new offsets for inactive groups and can commit them.
 
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_client::admin::{CommittedOffset, OffsetReset};

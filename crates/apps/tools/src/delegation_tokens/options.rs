@@ -28,7 +28,7 @@ pub(super) const OPTIONS: &[Row] = &[
     takes_maybe(&["hmac"], "", "HMAC of the delegation token"),
 ];
 
-/// Each action with its required and forbidden options.
+/// The tool's modes (`--create`, `--renew`, `--expire`, `--describe`), each with its required and its forbidden options.
 const ACTIONS: [(&str, &[&str], &[&str]); 4] = [
     ("create", &[MAX_LIFE], &["hmac", RENEW_TIME, EXPIRY_TIME]),
     ("renew", &["hmac", RENEW_TIME], &[RENEWER, MAX_LIFE, EXPIRY_TIME, OWNER]),

@@ -14,7 +14,7 @@ use super::probe::Listener;
 pub enum Cause {
     /// An address accepts no connection.
     Unreachable {
-        /// `HOST:PORT`.
+        /// The address that accepts no connections, as `HOST:PORT`.
         address: String,
         /// The system's error.
         reason: String,
@@ -38,7 +38,7 @@ pub enum Cause {
     NoController {
         /// The brokers that accept no connection.
         down: Vec<i32>,
-        /// The number of brokers.
+        /// The total number of brokers in the cluster, including those that are down.
         brokers: usize,
     },
     /// This topic does not exist.
@@ -51,7 +51,7 @@ pub enum Cause {
         partition: TopicPartition,
         /// The replicas of the first partition that has no leader.
         replicas: Vec<i32>,
-        /// The number of other offline partitions.
+        /// The number of leaderless partitions besides the one that the diagnosis names.
         others: usize,
     },
     /// A leader rejects records with a retriable error.

@@ -34,7 +34,7 @@ const MAX_INTERVAL: Duration = Duration::from_secs(8);
 pub enum Topics {
     /// These topics must exist, and their partitions need leaders.
     Named(Vec<String>),
-    /// The partitions of all topics need leaders.
+    /// The operation depends on all topics, so any partition without a leader can block it.
     All,
 }
 
@@ -79,7 +79,7 @@ impl Watchdog {
         }
     }
 
-    /// Runs `work` to its end, and prints each new cause for which `is_wanted` holds on standard error.
+    /// Runs `work` to completion. While it is stalled, prints each newly diagnosed cause that `is_wanted` accepts to standard error.
     pub async fn warn_if_stuck<T>(&self, work: impl Future<Output = T>, is_wanted: fn(&Cause) -> bool) -> T {
         let watch = self.watch(|cause, _, is_new| {
             if is_new && is_wanted(cause) {
@@ -145,7 +145,7 @@ impl Watchdog {
         MetadataRequest { topics, allow_auto_topic_creation: false, ..MetadataRequest::default() }
     }
 
-    /// The fault of a bootstrap address, if none of them is usable.
+    /// Probes all bootstrap addresses. If none is usable, returns the reason for one of them; otherwise `None`.
     async fn listener_fault(&self) -> Option<Cause> {
         let addresses: Vec<String> = self.config.bootstrap.iter().map(ToString::to_string).collect();
         let found = probe::each(addresses.clone(), |address| probe(address, TIMEOUT)).await;

@@ -1,4 +1,4 @@
-//! Segments and snapshots: batches and their records.
+//! Reads and prints the record batches in log segments and metadata snapshots for `kafka-dump-log`.
 
 use std::fs;
 use std::io::{Read as _, Seek as _, SeekFrom};
@@ -49,7 +49,7 @@ impl Batches {
         self.position
     }
 
-    /// The end of the byte range.
+    /// The file position at which this batch reader stops.
     pub fn end(&self) -> u64 {
         self.end
     }
@@ -90,7 +90,7 @@ impl Batches {
     }
 }
 
-/// The batch in `bytes`, which hold exactly one.
+/// Parses `bytes` as exactly one record batch. A failure becomes a `CorruptRecordException` that names `file`.
 pub fn view<'a>(bytes: &'a [u8], file: &str) -> Result<BatchView<'a>, Thrown> {
     BatchView::parse(bytes).map_err(|error| {
         Thrown::new(
@@ -329,7 +329,7 @@ fn record_members(
         None => Json::Null,
         Some(bytes) => {
             let text = utf8_text(&bytes);
-            // The decoders for Kafka's internal records already return JSON.
+            // Embed the decoded text as JSON instead of as a string if it comes from a decoder for Kafka's internal records.
             let structured = if options.decoder.is_text() { None } else { Json::parse(&text) };
             structured.unwrap_or(Json::Text(text))
         }

@@ -122,7 +122,7 @@ impl File {
         std::path::absolute(&self.path).unwrap_or_else(|_| self.path.clone()).display().to_string()
     }
 
-    /// Another file of the same segment.
+    /// The path of the same segment's file with this `suffix`.
     fn sibling(&self, suffix: &str) -> PathBuf {
         Path::new(&self.absolute()).with_file_name(format!("{}{suffix}", self.base))
     }

@@ -1,4 +1,4 @@
-//! Snapshots of producers and indexes of aborted transactions.
+//! Prints producer state snapshots and aborted transaction indexes for `kafka-dump-log`.
 
 use std::fs;
 

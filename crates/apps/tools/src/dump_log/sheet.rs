@@ -58,7 +58,7 @@ impl RowWriter {
         }));
     }
 
-    /// Prints a note about the file. In JSON it is a row.
+    /// Prints a note about the dumped file: a line of text, or a `note` entry in JSON output.
     pub(super) fn note(&mut self, text: String, console: &mut Console) {
         if self.format == Format::Json {
             self.put("note", vec![("text", Json::text(text))], &[], console);

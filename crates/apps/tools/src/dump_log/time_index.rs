@@ -65,7 +65,7 @@ pub(super) fn dump(
     Ok(())
 }
 
-/// Looks for an entry's batch from `position` on.
+/// Checks a time index entry's offset and timestamp against the log, scanning from byte `position`. Adds mismatches to `found`.
 fn compare(
     file: &File,
     log: &std::path::Path,

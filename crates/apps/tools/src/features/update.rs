@@ -1,4 +1,4 @@
-//! Changes of levels: `upgrade`, `downgrade`, `disable`.
+//! The `kafka-features` subcommands that change feature levels: `upgrade`, `downgrade` and `disable`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Numbers as Java reads them.
+//! Parses and formats floating-point numbers as Java's `Double` and `Float` do.
 
 use headwater_java::{FloatText, parse_float};
 
@@ -7,12 +7,12 @@ pub fn parse_double(text: &str) -> Option<f64> {
     parse_float(text)
 }
 
-/// `Double.toString`.
+/// Formats an `f64` as Java's `Double.toString` does.
 pub fn double_text(value: f64) -> String {
     FloatText(value).to_string()
 }
 
-/// `Float.toString`.
+/// Formats an `f32` as Java's `Float.toString` does.
 pub fn float_text(value: f32) -> String {
     FloatText(value).to_string()
 }

@@ -103,7 +103,8 @@ pub fn parse_duration_ms(text: &str) -> Option<i64> {
     (date.is_empty() && time.is_empty()).then_some(sign * total)
 }
 
-/// Consumes the number before `unit`, if the unit is present.
+/// Parses and consumes one component of an ISO 8601 duration: the number before the letter `unit`. Returns `Some(None)` if it is absent,
+/// and `None` if it is invalid.
 fn part(rest: &mut &str, unit: char) -> Option<Option<i64>> {
     let Some((number, after)) = rest.split_once(unit) else { return Some(None) };
     *rest = after;

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 pub enum Argument {
     None,
     Required,
-    /// Takes the next word unless it looks like an option.
+    /// The option's argument is optional: the next command-line word is used unless it looks like an option.
     Optional,
 }
 
@@ -18,13 +18,13 @@ pub enum Kind {
     Text,
     /// A 32-bit integer argument (`java.lang.Integer`).
     Integer,
-    /// `java.lang.Long`.
+    /// The option's argument must be a signed 64-bit integer (`java.lang.Long`).
     Long,
     /// A floating-point argument (`java.lang.Double`).
     Double,
     /// Text that matches a pattern.
     Pattern {
-        /// The pattern on the help page: the converter's `valuePattern`.
+        /// The argument pattern as the help page shows it (jopt-simple's `valuePattern`).
         shown: &'static str,
         /// Checks whether a command-line value is valid for the option.
         fits: fn(&str) -> bool,
@@ -92,12 +92,12 @@ impl Row {
         self
     }
 
-    /// The argument is an `int`.
+    /// Requires the option's argument to be a 32-bit integer (a Java `int`).
     pub const fn integer(self) -> Self {
         self.kind(Kind::Integer)
     }
 
-    /// The argument is a `long`.
+    /// Requires the option's argument to be a 64-bit integer (a Java `long`).
     pub const fn long(self) -> Self {
         self.kind(Kind::Long)
     }
@@ -119,7 +119,7 @@ impl Row {
         self
     }
 
-    /// One argument may hold several values.
+    /// Lets the option's argument hold several values, separated by `separator`.
     pub const fn separated_by(mut self, separator: char) -> Self {
         self.separator = Some(separator);
         self

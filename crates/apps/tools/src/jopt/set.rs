@@ -10,7 +10,7 @@ pub struct OptionSet<'a> {
     given: Vec<Option<Vec<String>>>,
     /// The words that are neither options nor their arguments.
     others: Vec<String>,
-    /// The first name of each option, in the order of the command line.
+    /// The given options in command-line order, each under its first declared name.
     sequence: Vec<&'a str>,
 }
 
@@ -52,7 +52,7 @@ impl<'a> OptionSet<'a> {
         self.detected(self.index(name))
     }
 
-    /// The first name of each option in the order of the command line, as often as it was given.
+    /// The given options in command-line order, including repetitions, each under its first declared name.
     pub fn sequence(&self) -> &[&'a str] {
         &self.sequence
     }

@@ -6,7 +6,7 @@ use crate::console::{Console, Thrown};
 pub enum Payload {
     /// Random capital letters.
     Random(usize),
-    /// A random choice from a list.
+    /// Each record's payload is chosen at random from this list.
     OneOf(Vec<Vec<u8>>),
     /// The payload is the record's sequence number as decimal text.
     Number,

@@ -1,4 +1,4 @@
-//! `--execute` and `--cancel`.
+//! Implements `kafka-reassign-partitions --execute` and `--cancel`, which start and cancel the reassignments in a JSON file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

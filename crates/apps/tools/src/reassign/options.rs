@@ -27,7 +27,7 @@ const OPTIONS: &[Row] = &[
     flag(&["disallow-replication-factor-change"], "Denies the ability to change a partition's replication factor as part of this reassignment through adding validation against it."),
 ];
 
-/// An action with its required and optional options.
+/// One mode of `kafka-reassign-partitions`, such as `--execute`, with the options that it requires and those that it allows.
 struct Action {
     name: &'static str,
     needs: &'static [&'static str],

@@ -20,7 +20,7 @@ pub(super) type Replica = (i32, TopicPartition);
 pub(super) struct Plan {
     /// The partitions and their target replicas, in file order.
     pub(super) partitions: Vec<(TopicPartition, Vec<i32>)>,
-    /// Log directories of replicas, where one is named.
+    /// The target log directory of each replica for which the reassignment plan specifies one.
     pub(super) directories: BTreeMap<Replica, String>,
 }
 

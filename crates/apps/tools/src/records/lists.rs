@@ -8,7 +8,7 @@ macro_rules! spec {
     };
 }
 
-/// Records of the metadata log.
+/// The message schemas of the record types in the KRaft metadata log.
 const METADATA: &[&str] = &[
     spec!("metadata/00_register_broker_record.txt"),
     spec!("metadata/01_unregister_broker_record.txt"),
@@ -71,7 +71,7 @@ const TRANSACTION: &[&str] = &[spec!("transaction/00_transaction_log.txt")];
 /// The schema definitions of the record keys and values in `__share_group_state`.
 const SHARE: &[&str] = &[spec!("share/00_share_snapshot.txt"), spec!("share/01_share_update.txt")];
 
-/// Control records, and the subscriptions and assignments of the classic consumer protocol.
+/// The message schemas of Raft control records, and of the classic consumer protocol's subscriptions and assignments.
 const DATA: &[&str] = &[
     spec!("data/consumer_protocol_assignment.txt"),
     spec!("data/consumer_protocol_subscription.txt"),

@@ -1,4 +1,4 @@
-//! `--delete`, `--delete-offsets` and `--reset-offsets`.
+//! Implements the `kafka-share-groups` options that modify groups: `--delete`, `--delete-offsets` and `--reset-offsets`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! `--delete` and `--delete-offsets`.
+//! Implements `kafka-streams-groups --delete` and `--delete-offsets`, which delete streams groups or their committed offsets.
 
 use std::collections::BTreeMap;
 

@@ -161,7 +161,8 @@ impl Reset<'_> {
         Ok(Some(now_ms.saturating_sub(duration_ms)))
     }
 
-    /// Clamps offsets to their logs' ranges. As in Kafka, an offset that equals the log's start or end is reported too.
+    /// Clamps each new offset between its partition's earliest and latest offsets, and prints a notice. As in Kafka, the notice is also
+    /// printed for an offset that equals a bound.
     async fn clamp(
         &self,
         partitions: &[TopicPartition],

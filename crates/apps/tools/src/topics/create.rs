@@ -1,4 +1,4 @@
-//! `--create`, and what `--alter` shares with it.
+//! `kafka-topics --create`, and the parsing of topic options that `--alter` also uses.
 
 use headwater_base::ErrorCode;
 use headwater_client::Admin;

@@ -1,4 +1,4 @@
-//! `--describe`.
+//! `kafka-topics --describe`: prints topics with their partitions, settings and ongoing reassignments.
 
 use headwater_client::Admin;
 use headwater_client::admin::{ConfigResource, PartitionDescription, ResourceType, TopicDescription};

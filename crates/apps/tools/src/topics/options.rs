@@ -89,7 +89,7 @@ fn check_required(console: &mut Console, options: &OptionSet<'_>) -> Result<(), 
 }
 
 fn check_invalid(console: &mut Console, options: &OptionSet<'_>) -> Result<(), Stop> {
-    // Each option with the actions that allow it and the options that conflict with it.
+    // Each entry has an option, the modes (such as `--create`) that allow it, and the options that conflict with it.
     let rules: [(&str, &[&str], &[&str]); 13] = [
         ("config", &["alter", "create"], &[]),
         ("partitions", &["alter", "create"], &[]),

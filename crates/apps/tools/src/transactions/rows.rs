@@ -41,7 +41,7 @@ fn kafka(headers: &[&str], rows: &[Vec<Json>], console: &mut Console) {
     }
 }
 
-/// A value as Kafka's tool writes it.
+/// Formats a table cell as `kafka-transactions` does: `None` for null, and arrays joined with commas.
 fn text(value: &Json) -> String {
     match value {
         Json::Null => "None".to_owned(),

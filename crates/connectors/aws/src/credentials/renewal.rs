@@ -16,7 +16,7 @@ const RENEWAL_MARGIN: SignedDuration = SignedDuration::from_mins(5);
 
 #[async_trait]
 pub(super) trait Issuer: Send + Sync + 'static {
-    /// New credentials, and when they expire.
+    /// Requests new temporary AWS credentials, and returns them with their expiry time.
     async fn issue(&self) -> Result<(AwsCredential, Timestamp)>;
 }
 

@@ -37,7 +37,7 @@ pub(super) struct Place {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Cursor {
     pub next: Place,
-    /// The last row, if it had no line break and so may still grow.
+    /// The position of the last row read from the file, if that row had no line break and so may still grow.
     pub open_row: Option<Place>,
     /// The checksum of the first and last bytes read from the file. An offset that a user has set may have none.
     checksum: Option<u32>,

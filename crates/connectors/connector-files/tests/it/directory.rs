@@ -1,4 +1,4 @@
-//! The directory source.
+//! Tests the source connector that reads the files in a directory.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! The connectors on real files.
+//! Integration tests of the file connectors, using real files in a temporary directory.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,4 @@
-//! Kafka's file source and sink.
+//! Tests of `FileStreamSourceConnector` and `FileStreamSinkConnector`.
 
 use std::ops::Range;
 
@@ -58,7 +58,7 @@ async fn the_sink_passes_the_suite_after_a_torn_line() {
     check_sink(&FileStreamSink, &mut Numbers(scratch)).await;
 }
 
-/// The lines of one poll, and its offset.
+/// Polls the source task once, and formats the returned lines and source offsets as one string for assertions.
 async fn poll(task: &mut Box<dyn SourceTask>) -> String {
     let batch = task.poll().await.unwrap();
     let lines: Vec<_> = batch.records.iter().map(|record| record.value.value.to_string()).collect();

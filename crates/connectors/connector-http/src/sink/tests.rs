@@ -12,7 +12,7 @@ use super::*;
 
 #[derive(Default)]
 struct Api {
-    /// The statuses of the next responses.
+    /// The HTTP status codes with which the mock API responds to its next requests, in order.
     statuses: VecDeque<u16>,
     tokens: u32,
     faults: Faults,

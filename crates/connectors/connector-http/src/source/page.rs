@@ -13,7 +13,8 @@ use super::settings::{Mode, Settings};
 pub(super) struct Position {
     /// The value of `${offset}` in the next request.
     pub offset: String,
-    /// The records of the page at `offset` that are already produced. The last page has no next cursor, so it is requested again.
+    /// Identifies the records of the current API page that were already produced, so that they are skipped when the page is requested
+    /// again. The last page is requested repeatedly, because it points to no next page.
     seen: SeenRecords,
     /// In the `CHAINING` offset mode, the largest number of records seen in one response, which estimates the API's page size.
     page_size: usize,
@@ -131,7 +132,7 @@ fn chain<'a>(
     Ok((new, Position { offset: last.clone(), seen, page_size: position.page_size.max(items.len()) }))
 }
 
-/// The elements of an array, or a single value.
+/// Splits a JSON array into its elements. Any other value is one item, except `null` and `{}`, which give none.
 fn items(json: &str) -> Result<Vec<&str>> {
     match json {
         "null" | "{}" => Ok(Vec::new()),
@@ -162,7 +163,7 @@ fn find<'a>(json: &'a str, pointer: &str) -> Result<Option<&'a str>> {
     Ok(Some(json))
 }
 
-/// The string or number at `pointer`.
+/// Returns the string or number at a JSON Pointer in `json`, as text; `None` if it is missing or has another type.
 pub(super) fn scalar(json: &str, pointer: &str) -> Result<Option<String>> {
     let is_number = |json: &str| json.starts_with(|first: char| first == '-' || first.is_ascii_digit());
     Ok(find(json, pointer)?.and_then(|json| {

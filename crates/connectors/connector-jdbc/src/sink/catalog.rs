@@ -149,14 +149,15 @@ impl Queries {
         }
     }
 
-    /// The name of one table that refers to this one with ON DELETE CASCADE, SET NULL or SET DEFAULT; otherwise NULL.
+    /// Builds the SQL query for the name of one table whose foreign key references this table with ON DELETE CASCADE, SET NULL or SET
+    /// DEFAULT. The query returns NULL if there is none.
     fn cascade(&self) -> String {
         let Self { schema, name, tree, .. } = self;
         match self.dialect {
             Dialect::Postgres => format!(
                 "SELECT min(conrelid::regclass::text) FROM pg_constraint WHERE confdeltype IN ('c', 'n', 'd') AND confrelid IN {tree}"
             ),
-            // Without the condition on `constraint_schema`, MariaDB opens every table of the server.
+            // Also filter on `constraint_schema`; otherwise MariaDB opens every table on the server to run this query.
             Dialect::MySql => format!(
                 "SELECT MIN(table_name) FROM information_schema.referential_constraints WHERE constraint_schema = {schema}
                    AND unique_constraint_schema = {schema} AND referenced_table_name = {name} AND delete_rule IN ('CASCADE', 'SET NULL')"

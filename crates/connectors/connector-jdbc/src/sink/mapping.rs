@@ -193,7 +193,7 @@ impl Change {
     }
 }
 
-/// A field and its column.
+/// Maps one record field to the table column that stores it.
 struct Binding {
     field: Field,
     meaning: LogicalType,
@@ -291,7 +291,7 @@ impl Mapping {
                 loses_precision(&it.field.schema, it.column.column_type)
             });
         }
-        // Warn about this setting for only one table, because the task status holds only a few warnings.
+        // Give the warning about optional fields with defaults for only one table: the task status holds only a few warnings.
         if let Some(message) = &settings.null_warning
             && !context.report().warnings.iter().any(|warning| warning.starts_with(message))
         {

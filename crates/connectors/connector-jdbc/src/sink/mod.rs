@@ -1,5 +1,5 @@
-//! The sink: records become changes (`event`, `mapping`), a plan orders and groups them (`plan`), and `writer` runs it. `catalog`
-//! tells what the plan may assume about a table.
+//! The JDBC sink connector. `event` and `mapping` convert records to row changes, `plan` orders and groups the changes according to the
+//! table metadata from `catalog`, and `writer` executes them.
 
 mod catalog;
 mod event;

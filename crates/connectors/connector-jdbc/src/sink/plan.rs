@@ -11,7 +11,7 @@ use headwater_database::{Cell, TableName};
 use super::catalog::Triggers;
 use super::mapping::{Change, Operation};
 
-/// Changes with the same operation and layout; never empty. No key is written twice, which PostgreSQL would refuse.
+/// A non-empty group of row changes with the same operation and columns. No key is written twice in it, which PostgreSQL would reject.
 pub(super) type Group<'a> = Vec<&'a Change>;
 
 /// Groups row changes into SQL statements. Only changes to `independent` tables, where a change affects only the row with its key, may be

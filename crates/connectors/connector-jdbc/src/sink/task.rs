@@ -1,4 +1,4 @@
-//! A running sink.
+//! The JDBC sink task, which maps consumed records to table rows and writes them to the database.
 
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
@@ -46,7 +46,7 @@ pub(super) struct Task {
     targets: HashMap<Route, Target>,
     /// The partition count of each consumed topic. It is known only with `truncate.enabled`.
     partition_counts: HashMap<String, i32>,
-    /// Counts the calls of `put`.
+    /// The number of `put` calls so far, used to detect the first use of a table within each call.
     batch: u64,
     /// The duration of the last catalog queries for whether writes may be reordered. On MariaDB they open every table of the server.
     catalog_time: Duration,

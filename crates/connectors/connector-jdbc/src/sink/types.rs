@@ -1,4 +1,4 @@
-//! What a field's schema means, and the column type that is created for it.
+//! Determines a field's logical type, such as decimal or date, from its Connect schema, and the SQL column type to create for it.
 
 use headwater_connect_data::{Logical, Schema, SchemaType};
 use headwater_database::{ColumnType, Dialect};

@@ -176,7 +176,7 @@ impl Encoder<'_> {
         text.map(Cell::Text).ok_or("the date is beyond the year 9999")
     }
 
-    /// A literal of a PostgreSQL array.
+    /// Formats a Connect array as a PostgreSQL array literal.
     fn array(self, items: &[Value], schema: &Schema) -> Result<String, Refusal> {
         let schema = schema.value_schema().ok_or(MISMATCH)?;
         let meaning = LogicalType::of(schema);

@@ -1,7 +1,7 @@
 //! Normalizes Kafka records and target table rows to the same representation, so that the worker can compare them for verification.
 //!
-//! The database decides how a value is stored and which keys are equal. So records pass through a temporary table with the target's
-//! column types, and are read back in the same way as the target.
+//! Only the database knows how it stores a value and compares keys. Kafka records are therefore written to a temporary table with the
+//! target table's column types, and read back in the same way as the target's rows.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;

@@ -43,7 +43,7 @@ pub(super) struct Order {
     dialect: Dialect,
     timestamp: Option<String>,
     pub incrementing: Option<String>,
-    /// The zone of the timestamp's values.
+    /// The time zone in which the values of the timestamp column are interpreted.
     zone: TimeZone,
 }
 

@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use super::poller::{Batches, Poller};
 use super::settings::Settings;
 
-/// How long a poll of the worker waits for records.
+/// How long the source task's `poll` waits for records before it returns to the Connect worker.
 const MAX_WAIT: Duration = Duration::from_millis(500);
 
 pub(super) struct Task {

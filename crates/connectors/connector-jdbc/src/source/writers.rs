@@ -39,7 +39,7 @@ impl Writers {
                 let rows = format!("FROM {} WHERE {condition}", subject.relation(Dialect::MySql));
                 are_committed(connection, database, keys, &rows).await
             }
-            // SQLite has one writer at a time, so rows cannot commit out of order.
+            // With SQLite there is nothing to wait for: it allows one writer at a time, so rows cannot commit out of order.
             Dialect::Sqlite => Ok(true),
         }
     }

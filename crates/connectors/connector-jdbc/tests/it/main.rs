@@ -1,4 +1,4 @@
-//! The connectors on SQLite, and on the servers that the environment names.
+//! Integration tests of the JDBC connectors against SQLite, and against any database servers specified in environment variables.
 
 mod each_database;
 mod settings;

@@ -1,4 +1,4 @@
-//! The sink against a mock of Lambda's `Invoke`.
+//! Tests the Lambda sink connector against a mock of AWS Lambda's `Invoke` API.
 
 #![allow(clippy::unwrap_used)]
 
@@ -24,7 +24,7 @@ struct Lambda {
     refusals: VecDeque<Reply>,
     requests: Vec<Request>,
     faults: Faults,
-    /// The values of the invocations that succeeded.
+    /// The record values that the mock Lambda function received in successful invocations.
     accepted: Vec<u64>,
 }
 

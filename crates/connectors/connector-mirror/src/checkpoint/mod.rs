@@ -46,9 +46,10 @@ pub(crate) fn has_members(group: &GroupListing) -> bool {
 /// What to do if an open transaction is committing one of a group's offsets.
 #[derive(Clone, Copy)]
 pub(crate) enum PendingOffsets {
-    /// Read the last committed offset. A running exactly-once application often has pending offsets.
+    /// Ignore the open transaction and read the group's last committed offset, because a running exactly-once application often has a
+    /// pending offset commit.
     Ignore,
-    /// Fail with a retriable error.
+    /// Fail the group's offset lookup with a retriable error while a transaction has a pending offset commit.
     Fail,
 }
 

@@ -1,4 +1,4 @@
-//! The offset syncs topic and the checkpoints topic, as tables.
+//! Replays MirrorMaker's offset syncs topic and checkpoints topic into in-memory lookup tables.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

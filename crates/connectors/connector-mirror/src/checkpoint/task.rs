@@ -197,7 +197,8 @@ impl SourceTask for CheckpointTask {
     }
 }
 
-/// The target offset for a group at `upstream`: the latest one that is known to skip nothing.
+/// Chooses a group's offset in the target cluster for its source offset `upstream`: the highest one that is known to skip no unconsumed
+/// record.
 ///
 /// Uses the higher of the translated offset and the previous checkpoint, because translation gets coarser as offset syncs age. The
 /// checkpoint is ignored if the group was rewound or the target log truncated. The fallback is the log start offset, because a consumer

@@ -192,7 +192,7 @@ pub struct Status {
     pub omitted_groups: BTreeSet<String>,
     /// The consumer groups whose switch to the target cluster is blocked only by the entries in `differences`.
     differing_groups: BTreeSet<String>,
-    /// Every partition has caught up or failed.
+    /// Whether every mirrored partition has either caught up with the source cluster or failed.
     is_settled: bool,
 }
 
@@ -204,7 +204,8 @@ impl Status {
         self.progress.can_switch() && self.differences.is_empty()
     }
 
-    /// Whether all that can be copied is copied, and the user must act before consumers can switch.
+    /// Whether the mirror has copied all that it can, but failures or differences remain that the user must resolve before consumers
+    /// switch to the target cluster.
     #[must_use]
     pub fn is_blocked(&self) -> bool {
         self.is_settled && !(self.failures.is_empty() && self.differences.is_empty())

@@ -19,12 +19,13 @@ use crate::source::source_partition;
 use crate::source::topics::{self, Admins, Topic};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// How often settings and omissions are read while the readiness does not change.
+/// How often the migration status refreshes its notes on settings and on what is not mirrored, while readiness for the switch-over is
+/// unchanged.
 const NOTES_INTERVAL: Duration = Duration::from_secs(10);
 const COPY_AGAIN: &str =
     "To copy the topic again, stop the mirror, delete the topic in the target, and start the mirror.";
 
-/// Compares the two clusters.
+/// Tracks a migration's progress by comparing the offsets, consumer groups and topic settings of the source and target clusters.
 pub struct Monitor {
     pub(super) flow: Flow,
     pub(super) group_filter: GroupFilter,

@@ -1,4 +1,4 @@
-//! A task that reads its partitions of the source.
+//! The mirror source task, which consumes its assigned partitions from the source cluster for the worker to write to the target cluster.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -39,7 +39,7 @@ pub(super) struct MirrorTask {
     topics: HashMap<String, TopicState>,
     admins: Arc<Admins>,
     positions: BTreeMap<TopicPartition, Position>,
-    /// The partitions whose positions the next batch stores.
+    /// The partitions whose mirroring position has changed, and must be stored as a source offset with the next batch.
     changed: BTreeSet<TopicPartition>,
     /// The timer for advancing the stored `positions` to the source consumer's current positions.
     position_check: Timer,
@@ -323,7 +323,8 @@ fn is_same_partition(left: &ConsumedRecord<'_>, right: &ConsumedRecord<'_>) -> b
     left.partition == right.partition && left.topic == right.topic
 }
 
-/// A task copies the settings of the topics whose first partition it has. The first task copies ACLs.
+/// Starts the periodic sync of topic settings and ACLs to the target cluster. Each task syncs the settings of the topics whose partition
+/// 0 it mirrors; only task 0 syncs ACLs.
 fn copy_settings_and_acls(
     flow: &Arc<Flow>,
     config: &SourceConfig,

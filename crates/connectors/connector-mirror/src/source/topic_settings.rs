@@ -38,7 +38,8 @@ impl SettingRules {
         }
     }
 
-    /// The value that a setting of the source should have in the target: `Some(None)` is the target's default, and `None` any.
+    /// The value that a source topic's setting should have on the target topic. `Some(None)` means the target's default, and `None` that
+    /// the setting is not synchronized.
     fn wanted<'a>(&self, entry: &'a Entry) -> Option<Option<&'a str>> {
         if entry.read_only || entry.is_sensitive || self.excluded.matches(&entry.name) {
             return None;

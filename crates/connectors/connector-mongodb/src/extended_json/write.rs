@@ -1,4 +1,4 @@
-//! Raw BSON to JSON text.
+//! Writes raw BSON documents as MongoDB Extended JSON or simplified JSON text.
 
 use std::fmt::{Display, Write as _};
 use std::sync::LazyLock;
@@ -160,7 +160,7 @@ impl Writer {
     }
 
     fn plain(&mut self, value: impl Display) {
-        // Writing to a string cannot fail.
+        // Ignore the result of `write!`, because writing to a `String` cannot fail.
         let _ = write!(self.out, "{value}");
     }
 

@@ -1,4 +1,4 @@
-//! A record's key and value as documents.
+//! Converts a sink record's key and value to MongoDB documents.
 
 use headwater_connect_data::java::decimal_text;
 use headwater_connect_data::{ConnectError, Record, Result, SchemaAndValue, Value};
@@ -119,7 +119,7 @@ fn bson(value: &Value) -> Result<Bson> {
     })
 }
 
-/// The value with this name, or at this path.
+/// Looks up the document field whose name is exactly `path`, or else follows `path` as a dotted path through nested documents.
 pub fn lookup<'a>(document: &'a Document, path: &str) -> Option<&'a Bson> {
     document.get(path).or_else(|| {
         let (first, rest) = path.split_once('.')?;

@@ -1,4 +1,4 @@
-//! Change capture: a snapshot, then a change stream.
+//! The MongoDB change data capture connectors, which read an optional snapshot and then follow a change stream.
 
 mod cursor;
 mod debezium;

@@ -1,4 +1,4 @@
-//! How far a source has read.
+//! The MongoDB source connector's position: where its change stream resumes, and the progress of any incomplete snapshot.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -36,7 +36,7 @@ pub enum Message<'a> {
     Commit {
         is_only_prepared: bool,
     },
-    /// The statement that caused the next rows.
+    /// The text of the SQL statement that caused the following row events in the binlog.
     RowsQuery(&'a [u8]),
     TableMap(&'a [u8]),
     Rows(Operation, Rows<'a>),
@@ -64,7 +64,7 @@ pub struct Query {
 }
 
 impl Query {
-    /// The text of a statement in the log, and its meaning.
+    /// Decodes the SQL text of this binlog query event, and returns it with the parsed statement.
     pub fn statement(&self, server: &Server) -> (Cow<'_, str>, Statement) {
         let charset = |collation| server.charsets.get(&collation).map_or("", String::as_str);
         let sql = Charset::named(charset(self.client_collation)).decode(&self.sql);

@@ -1,4 +1,5 @@
-//! The optional metadata of a table map: names, signedness, character sets and labels. Everything here is pure.
+//! Parses the optional metadata of a binlog table map event: column names, signedness, character sets and ENUM or SET labels. Performs no
+//! I/O.
 //!
 //! Table map metadata describes the row events that follow it, so it overrides a stored table definition that missed a DDL statement,
 //! such as one run with `sql_log_bin=0`.

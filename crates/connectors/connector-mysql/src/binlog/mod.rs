@@ -22,9 +22,9 @@ use crate::schema::TableId;
 use crate::server::{Connection, Server, driver_error};
 use crate::settings::Settings;
 
-/// `ER_SOURCE_FATAL_ERROR_READING_BINLOG`.
+/// MySQL's error code when the server cannot read the requested binlog (`ER_SOURCE_FATAL_ERROR_READING_BINLOG`).
 const CANNOT_READ_BINLOG: u16 = 1236;
-/// MariaDB's `ER_SLAVE_SAME_ID`.
+/// MariaDB's error `ER_SLAVE_SAME_ID`: another replication client has connected with the same server id.
 const SAME_SERVER_ID: u16 = 4052;
 
 pub enum Error {

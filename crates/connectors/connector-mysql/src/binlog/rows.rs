@@ -1,4 +1,4 @@
-//! Table maps and row images. Everything here is pure.
+//! Decodes the binlog's table map events and row images, without any I/O.
 //!
 //! This module replaces the MySQL driver's binlog row decoder, which rebuilds the column metadata for each row and reads integer
 //! signedness from metadata that the server may omit.

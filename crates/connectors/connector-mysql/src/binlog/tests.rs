@@ -1,4 +1,4 @@
-//! `conformance/services/mysql` compares the values of real rows with Debezium's.
+//! Unit tests of the binlog value decoders. `conformance/services/mysql` also compares rows from a real server with Debezium's output.
 
 use headwater_testkit::{Random, seeds};
 

@@ -1,4 +1,4 @@
-//! Applies the clauses of one statement to a definition, in the server's order.
+//! Applies the clauses of one ALTER TABLE statement to a stored table definition, in the order in which MySQL applies them.
 
 use super::{Alteration, Place};
 use crate::schema::{Column, Definition, UniqueIndex, is_same_name};

@@ -1,4 +1,4 @@
-//! The tokens of a statement.
+//! Splits a MySQL DDL statement into tokens, according to the session's `sql_mode`.
 
 /// The flags of `sql_mode` that change how a statement is read.
 #[derive(Clone, Copy, Debug, Default)]

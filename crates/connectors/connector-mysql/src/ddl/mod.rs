@@ -15,7 +15,7 @@ use parser::Parser;
 
 use crate::schema::{Column, TableId};
 
-/// The state of the session that ran a statement.
+/// The MySQL session settings that affect how a DDL statement is parsed: default database, SQL mode, character set and case folding.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Session<'a> {
     pub database: &'a str,

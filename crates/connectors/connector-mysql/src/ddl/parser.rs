@@ -45,7 +45,7 @@ impl<'a> Parser<'a> {
         self.peek().is_some_and(|token| token.is_any(keywords))
     }
 
-    /// Consumes the words of `phrase` if all of them follow.
+    /// Consumes the next tokens if they match all words of `phrase`, and returns whether they did.
     pub fn eat(&mut self, phrase: &str) -> bool {
         let mut words = phrase.split(' ').enumerate();
         let follows =
@@ -91,7 +91,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// One or more items with commas between them.
+    /// Parses a comma-separated list of one or more items, calling `item` for each.
     pub fn list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
         let mut items = vec![item(self)?];
         while self.eat_symbol(',') {

@@ -114,7 +114,8 @@ impl Schemas {
         }
     }
 
-    /// The table names that lose or gain rows by the statement, without row events. Call it before [`Self::apply`].
+    /// The tables that a DDL statement renames, drops or replaces, so that their contents change without binlog row events. Call it
+    /// before [`Self::apply`].
     pub fn replaced_by(&self, statement: &Statement) -> Vec<TableId> {
         let is_known = |id: &TableId| self.definitions.contains_key(id);
         match statement {

@@ -220,7 +220,7 @@ impl Changes {
                 "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."
             ));
         }
-        // A truncate event has no row, so the table's columns need not be known.
+        // Use an empty table definition if none is known: a truncate event has no row data, so it needs no columns.
         let table = self.tables.table(id, &schemas.get(id).cloned().unwrap_or_default(), &self.session)?;
         self.send(
             &table,

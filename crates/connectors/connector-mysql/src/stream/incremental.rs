@@ -32,8 +32,8 @@ struct TableScan {
     table: Arc<Table>,
     estimated_rows: u64,
     sent_rows: u64,
-    /// The pending chunk, and the binlog end position after it was read. An error is also held until the stream reaches that position,
-    /// because earlier DDL may explain it.
+    /// The snapshot chunk that was read but not yet emitted, and the binlog's end position after the read. A read error is also held back
+    /// until streaming reaches that position, because a preceding DDL statement may have caused it.
     chunk: Option<(Result<Chunk>, Position)>,
 }
 
@@ -75,7 +75,8 @@ impl Incremental {
         Ok(())
     }
 
-    /// Discards the unsent chunk, and returns the captured tables.
+    /// Prepares to apply an incremental snapshot signal: discards the chunk of rows not yet emitted, and returns the names of the tables
+    /// that the connector captures.
     async fn prepare_signal(&mut self, session: &Session) -> Result<Vec<String>> {
         self.current = None;
         let tables = Connection::open(&session.settings).await?.tables(&session.server).await?;

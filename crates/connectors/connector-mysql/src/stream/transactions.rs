@@ -6,7 +6,7 @@ use crate::gtid::Gtid;
 use crate::offset::{Offset, Position, Progress};
 
 pub struct Transactions {
-    /// The start of the open transaction, or the end of the last one.
+    /// The binlog position at the start of the open transaction, or else at the end of the last one.
     position: Position,
     /// How far the open transaction has been processed. After a restart, holds the stored progress of the transaction at `position` until
     /// the binlog reader reaches it.
@@ -95,7 +95,8 @@ impl Transactions {
         }
     }
 
-    /// Ends the open transaction, or a statement outside one, at `offset`.
+    /// Advances the binlog position to `offset`, where a transaction or a standalone statement ends, and adds its GTID to the processed
+    /// set.
     pub fn end(&mut self, file: &str, offset: u64) -> Progress {
         if let (Some(gtids), Some(gtid)) = (&mut self.position.gtids, self.gtid.take()) {
             gtids.add(gtid);

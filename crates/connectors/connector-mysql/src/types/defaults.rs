@@ -1,4 +1,4 @@
-//! The default values of columns, and what a required column has in place of a zero date.
+//! Converts MySQL column defaults to Connect values, and supplies the epoch as the substitute for a zero date in a NOT NULL column.
 
 use headwater_change_events::time::SECOND_US;
 use headwater_connect_data::{Schema, Value};
@@ -8,7 +8,7 @@ use super::{Cell, DateTime, Kind};
 const EPOCH: DateTime = DateTime { year: 1970, month: 1, day: 1, us: 0 };
 
 impl Kind {
-    /// The value of a literal in DEFAULT. None if Debezium has no default for it.
+    /// Converts the literal of a column's DEFAULT clause to a Connect value; `None` if Debezium would give the field no default.
     pub fn default_value(&self, literal: &str, schema: &Schema) -> Option<Value> {
         let number = match literal.to_ascii_lowercase().trim() {
             "true" => "1".to_owned(),

@@ -37,7 +37,7 @@ pub enum Cell<'a> {
     Unpadded(&'a [u8]),
     /// A date and time, in UTC for a TIMESTAMP column.
     DateTime(DateTime),
-    /// Microseconds since 1970.
+    /// The value of a TIMESTAMP column, in microseconds since 1970.
     Timestamp(i64),
     /// A TIME value in microseconds.
     Time(i64),
@@ -300,7 +300,7 @@ impl Kind {
                 Value::Array(bytes.as_chunks().0.iter().map(|it| f32::from_le_bytes(*it).into()).collect())
             }
             Self::Point | Self::Geometry => {
-                // A spatial reference id, then the well-known binary form, which the server stores little-endian.
+                // MySQL stores a geometry as a 4-byte spatial reference id followed by its well-known binary (WKB) form, little-endian.
                 let (srid, wkb) = bytes.split_first_chunk()?;
                 let srid = Some(i32::from_le_bytes(*srid)).filter(|srid| *srid != 0).into();
                 let coordinate = |at: usize| Some(f64::from_le_bytes(*wkb.get(at..)?.first_chunk()?).into());

@@ -92,7 +92,7 @@ impl SourceFixture for Outbox {
     }
 }
 
-/// The next batch with records, not yet committed.
+/// Polls the source task until it returns a non-empty batch, and returns that batch without committing it.
 async fn next(task: &mut dyn SourceTask) -> SourceBatch {
     let deadline = Instant::now() + PATIENCE;
     loop {

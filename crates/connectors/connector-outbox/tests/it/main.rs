@@ -1,3 +1,3 @@
-//! The relay on SQLite, and on the servers that the environment names.
+//! Integration tests of the outbox relay against SQLite, and against any database servers configured in environment variables.
 
 mod each_database;

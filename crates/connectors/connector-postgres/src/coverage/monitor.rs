@@ -65,7 +65,8 @@ impl Monitor {
         Self::report(&setup, context)
     }
 
-    /// Checks the publication if that is due.
+    /// Checks the PostgreSQL publication if the check interval has passed and no streamed transaction is open. Returns the pending result
+    /// of a check, if any.
     pub async fn poll(&mut self, session: &mut Session, is_in_transaction: bool) -> Result<Option<Outcome>> {
         if self.pending.is_none() && !is_in_transaction && self.timer.fires() {
             self.check(session, SetupPhase::Interval).await?;

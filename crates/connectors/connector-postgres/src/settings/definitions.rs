@@ -1,4 +1,5 @@
-//! Every setting of Debezium 3.7: obeyed, ignored as tuning, or refused.
+//! Defines every setting of Debezium 3.7's PostgreSQL connector. Each is implemented, ignored because it only tunes performance, or
+//! rejected.
 
 use std::time::Duration;
 

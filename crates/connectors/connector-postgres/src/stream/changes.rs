@@ -87,7 +87,7 @@ impl Changes {
         self.incremental.read_chunk(session, self.recent_xids.make_contiguous()).await
     }
 
-    /// Whether queries see all transactions that were streamed.
+    /// Waits for the transactions received from the replication stream to become visible to SQL queries, and returns whether they are.
     pub async fn are_visible(&mut self, session: &mut Session) -> Result<bool> {
         session.catalog.await_visible(self.recent_xids.make_contiguous()).await
     }
@@ -306,5 +306,5 @@ impl Changes {
     }
 }
 
-/// The old and the new row.
+/// A row's column values before and after a change; either may be absent.
 type Rows<'a> = (Option<&'a [Cell<'a>]>, Option<&'a [Cell<'a>]>);

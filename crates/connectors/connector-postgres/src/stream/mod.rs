@@ -76,7 +76,8 @@ impl Stream {
         self.changes.position.transaction.is_some()
     }
 
-    /// Fills the batch, and returns the offset after it if that should be stored.
+    /// Fills the batch with change events from the replication stream. Returns the source offset after the batch if that offset should be
+    /// stored.
     pub async fn poll(&mut self, session: &mut Session, batch: &mut Batch) -> Result<Option<Fields>> {
         self.changes.read_chunk(session).await?;
         let was_in_transaction = self.is_in_transaction();

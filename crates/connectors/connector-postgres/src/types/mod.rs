@@ -1,4 +1,4 @@
-//! How a column's type becomes a Connect schema, and its text a value, as in Debezium. Everything here is pure.
+//! Maps PostgreSQL column types to Connect schemas, and their text values to Connect values, as Debezium does. This module does no I/O.
 
 mod defaults;
 mod geometry;
@@ -202,7 +202,8 @@ impl Kind {
         self.parse(text, schema).expect("each kind parses the text of its zero")
     }
 
-    /// The placeholder for an unchanged TOAST value; `None` if the type has no value that a consumer could recognize.
+    /// The marker value that a change event carries for an unchanged TOAST column; `None` if the type has no value that a consumer could
+    /// recognize as the marker.
     pub fn placeholder(&self, placeholder: &UnavailableValue) -> Option<Value> {
         let text = Value::from(placeholder.text.clone());
         let signed = placeholder.numbers();

@@ -1,4 +1,5 @@
-//! `numeric` and `money`. Only the mode `double` passes a value through a float.
+//! Converts PostgreSQL `numeric` and `money` values to Connect values. Floating point, which can lose precision, is used only with
+//! `decimal.handling.mode=double`.
 
 use std::borrow::Cow;
 

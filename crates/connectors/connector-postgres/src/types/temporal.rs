@@ -1,4 +1,5 @@
-//! Dates, times and intervals, from the ISO date style and the `postgres` interval style. No time zone of the machine is involved.
+//! Parses PostgreSQL dates and times in the ISO date style, and intervals in the `postgres` interval style. The results do not depend on
+//! the host's time zone.
 
 use headwater_change_events::time::{DAY_US, Instant, SECOND_US, Unit, days_from_civil};
 use headwater_change_events::values::named;

@@ -1,4 +1,4 @@
-//! Properties of the parsers. `conformance/services/postgres` compares their results with Debezium's.
+//! Property tests of the parsers for PostgreSQL's text values. `conformance/services/postgres` compares their results with Debezium's.
 
 use headwater_change_events::time::days_from_civil;
 use headwater_connect_data::BigDecimal;
@@ -16,7 +16,7 @@ const MODES: Modes = Modes {
     includes_unknown: true,
 };
 
-/// A valid text of each type.
+/// Pairs of a PostgreSQL type name and a valid sample value in that type's text format.
 const SAMPLES: [(&str, &str); 26] = [
     ("bool", "t"),
     ("int2", "-32768"),

@@ -214,7 +214,7 @@ mod tests {
         Message::Relation(Relation { oid, schema, name, identity, columns })
     }
 
-    /// A message and its bytes, as the protocol's documentation lays them out.
+    /// Generates a random `pgoutput` message, and its encoding according to PostgreSQL's protocol documentation.
     fn generate(random: &mut Random) -> (Message<'static>, Vec<u8>) {
         let mut written = vec![*random.pick(b"BCORIUDTM")];
         let bytes = &mut written;

@@ -68,7 +68,7 @@ impl Replication {
             output.put_u8(COPY_DATA);
             output.put_u32(LENGTH);
             output.put_u8(b'r');
-            // A standby status update has three LSNs: written, flushed and applied.
+            // Send `received` as the standby status update's written LSN, and `confirmed` as both its flushed and applied LSNs.
             [received, confirmed, confirmed].iter().for_each(|lsn| output.put_u64(lsn.0));
             output.put_i64(now_us() - EPOCH_US);
             output.put_u8(0);

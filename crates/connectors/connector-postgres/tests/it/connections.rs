@@ -3,7 +3,8 @@ use headwater_connector_postgres::PostgresConnector;
 
 use crate::database::{Database, ITEMS, context};
 
-/// The server's `pg_hba.conf` gives each of these users its method, and accepts them only over TLS.
+/// Tests SCRAM, MD5 and clear-text password authentication. The server's `pg_hba.conf` assigns one method to each test user, and accepts
+/// those users only over TLS.
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn passwords_and_tls() {

@@ -1,4 +1,4 @@
-//! A database for one test, and a task that is driven as the worker does.
+//! Test fixtures: a PostgreSQL database for one test, and a harness that runs a source task the way a Connect worker does.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -131,7 +131,7 @@ pub struct RunningTask {
 }
 
 impl RunningTask {
-    /// Polls once, and commits.
+    /// Polls the source task once, commits the batch's source offsets as a worker would, and returns its records.
     pub async fn poll(&mut self, database: &mut Database) -> Vec<Record> {
         assert!(Instant::now() < self.deadline, "the awaited state is reached: {:?}", self.context.report());
         let batch = self.task.poll().await.expect("a poll succeeds");
@@ -148,7 +148,7 @@ impl RunningTask {
         records
     }
 
-    /// The records of everything that has been committed so far.
+    /// Polls the source task until it has captured all transactions committed in the database so far, and returns their records.
     pub async fn catch_up(&mut self, database: &mut Database) -> Vec<Record> {
         database.sql("SELECT pg_logical_emit_message(true, 'end', '')").await;
         let mut records: Vec<Record> = Vec::new();

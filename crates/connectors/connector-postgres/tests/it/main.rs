@@ -1,4 +1,5 @@
-//! The connector without a worker. The ignored tests need the server that `conformance/services/postgres/run connector` starts.
+//! Tests the PostgreSQL connector directly, without a Connect worker. The ignored tests need the server that
+//! `conformance/services/postgres/run connector` starts.
 
 mod connections;
 mod coverage;

@@ -1,4 +1,4 @@
-//! Avro object container files. The values have the mapping of `AvroConverter`.
+//! The Avro object container file format for S3 objects. Connect values map to Avro as they do in `AvroConverter`.
 
 use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Read, Write};

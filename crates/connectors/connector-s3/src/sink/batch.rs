@@ -34,10 +34,10 @@ pub(super) struct OpenFileSet {
 #[derive(Default)]
 pub(super) struct Batch {
     pub file_sets: Vec<OpenFileSet>,
-    /// As in a commit.
+    /// The original order of the buffered records, in the form that an S3 commit stores: runs of a file set index and a record count.
     pub order: Vec<(usize, usize)>,
     pub timestamps: Vec<i64>,
-    /// The indexes into `file_sets`, by directory.
+    /// Maps each S3 output directory to the indexes of its entries in `file_sets`.
     by_directory: HashMap<String, Vec<usize>>,
     bytes: usize,
 }

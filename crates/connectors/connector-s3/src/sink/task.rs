@@ -1,4 +1,4 @@
-//! The sink's task: one buffer for each Kafka partition, and the rules that commit it.
+//! The S3 sink task: buffers the records of each Kafka partition, and decides when to commit a buffer to the bucket.
 
 use std::collections::BTreeMap;
 

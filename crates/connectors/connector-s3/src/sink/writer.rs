@@ -1,4 +1,4 @@
-//! The commit protocol of one Kafka partition, and its recovery.
+//! Writes and commits the S3 files of one Kafka partition, and recovers interrupted commits.
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use headwater_connect_data::{ConnectError, Result, Schema, json};
@@ -263,7 +263,8 @@ fn lost_upload(key: &str) -> ConnectError {
     ConnectError::retriable(format!("The store has lost the upload of {key}"))
 }
 
-/// The keys of the files that did not become visible.
+/// The object keys of an S3 commit's files whose uploads could not be completed: those that are missing, and those that must be written
+/// again.
 #[derive(Default)]
 struct IncompleteFiles {
     missing: Vec<String>,

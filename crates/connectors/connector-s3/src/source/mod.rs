@@ -1,4 +1,5 @@
-//! The source: `task` follows the commit logs, and `records` reads the files of one commit in their original order.
+//! The S3 source connector, which restores the sink's output. `task` follows the sink's commit logs in the bucket, and `records` reads
+//! the records of one commit in their original order.
 
 mod records;
 mod settings;

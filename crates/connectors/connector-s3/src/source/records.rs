@@ -1,4 +1,4 @@
-//! The records of one commit, merged from its files in their original order.
+//! Reads the files that the S3 sink committed together, and merges their records back into the original partition order.
 
 use std::vec;
 

@@ -1,4 +1,4 @@
-//! Crashes, lost responses, fencing, and the rules that commit a buffer.
+//! Tests of the S3 sink's exactly-once delivery under crashes, lost responses and fencing, and of when it commits buffered records.
 
 use headwater_connect_data::{ErrorKind, Record, SchemaAndValue};
 use headwater_connector_api::suite::{SinkFixture, check_sink};

@@ -1,4 +1,4 @@
-//! Object keys, and settings.
+//! Tests the S3 sink's object key layout, upload options and configuration errors.
 
 use headwater_connect_data::{ErrorKind, Value};
 use headwater_connector_api::Connector;

@@ -1,4 +1,4 @@
-//! The connectors against an S3 in memory. `conformance/services/connectors` runs them against MinIO.
+//! Tests the S3 connectors against an in-memory S3 mock. `conformance/services/connectors` runs them against MinIO.
 
 #![allow(clippy::unwrap_used)]
 
@@ -104,7 +104,7 @@ impl Mock {
         self.restore(&[], &SourceOffsets::new()).await.unwrap().iter().map(id_of).collect()
     }
 
-    /// The keys of the visible files, without the commits.
+    /// The object keys in the mock bucket, excluding the connector's commit log under `_commits/`.
     fn files(&self) -> Vec<String> {
         self.state().objects.keys().filter(|key| !key.contains("_commits/")).cloned().collect()
     }

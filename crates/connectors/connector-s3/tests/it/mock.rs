@@ -1,4 +1,4 @@
-//! The requests of S3 that the connectors use, with faults.
+//! A mock S3 server with fault injection, which implements the requests that the S3 connectors use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -30,7 +30,7 @@ pub struct State {
     pub loses_parts_of: Option<&'static str>,
     pub without_parts: BTreeSet<String>,
     pub requests: usize,
-    /// Every upload needs a checksum.
+    /// Whether the mock bucket simulates S3 Object Lock, and so rejects uploads without a SHA-256 checksum.
     pub has_object_lock: bool,
     /// The fault to inject, with the number of the request that it applies to.
     pub fault: Option<(usize, Fault)>,

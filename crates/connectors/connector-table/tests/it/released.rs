@@ -38,7 +38,7 @@ const SAMPLES: &[&str] = &[
     "a:header",
 ];
 
-/// Each plugin's type and class, with its definition.
+/// Returns the configuration definition of every Connect plugin, keyed by the plugin's type and class name.
 fn definitions() -> BTreeMap<String, ConfigDef> {
     let mut all = BTreeMap::new();
     let topic_creation = Properties::from([("topic.creation.groups".to_owned(), "GROUP".to_owned())]);
@@ -72,7 +72,7 @@ fn is_disabled(plugin: &str) -> bool {
     is_connector && features.iter().any(|(package, enabled)| plugin.contains(package) && !enabled)
 }
 
-/// Name, type, whether it is required, default and accepted values.
+/// Formats a setting's definition as a tab-separated line: name, type, whether it is required, default, and accepted values.
 fn row(setting: &Setting) -> String {
     let accepted = match (&setting.support, setting.validator) {
         (Support::Ignored, _) => "ignored".to_owned(),

@@ -1,4 +1,4 @@
-//! PostgreSQL: streams with TLS, and the driver's client on top of them.
+//! Opens TCP or TLS connections to PostgreSQL, either as raw streams or with a SQL client on top.
 
 mod session;
 mod tls;

@@ -1,4 +1,4 @@
-//! URLs, and sessions with each database.
+//! Integration tests of database URL parsing, and of connections to each supported database.
 
 mod each_database;
 mod urls;

@@ -16,7 +16,7 @@ pub enum SettingType {
 }
 
 impl SettingType {
-    /// The name in the REST API.
+    /// Returns the name of this setting type in the Connect REST API, such as `BOOLEAN`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Boolean => "BOOLEAN",
@@ -64,7 +64,7 @@ impl Importance {
     }
 }
 
-/// What Headwater does with a setting of the Java plugin.
+/// Whether Headwater implements, ignores or rejects a setting of the corresponding Java plugin.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Support {
     Obeyed,
@@ -85,7 +85,7 @@ pub enum Validator {
     Regex,
     /// One regular expression, which may have look-around and backreferences.
     BacktrackingRegex,
-    /// Gets the trimmed value, and returns the reason to refuse it.
+    /// A custom validation function. It receives the setting's trimmed value, and returns the reason if that value is invalid.
     Custom(fn(&str) -> Result<(), String>),
 }
 

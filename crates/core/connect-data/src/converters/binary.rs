@@ -1,4 +1,4 @@
-//! Bytes as they are, and numbers and booleans in big-endian form.
+//! Connect converters that pass byte arrays through unchanged, and encode numbers and booleans in big-endian binary form.
 
 use crate::{ConnectError, Converter, Result, Schema, SchemaAndValue, SchemaType, Value, Written};
 

@@ -1,4 +1,4 @@
-//! `StringConverter` and `SimpleHeaderConverter`.
+//! Implements Kafka Connect's text converters, `StringConverter` and `SimpleHeaderConverter`.
 
 use std::borrow::Cow;
 

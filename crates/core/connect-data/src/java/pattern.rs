@@ -3,7 +3,7 @@
 use headwater_java::regex::{Ascii, translate};
 use headwater_java_regex::{LimitError, Regex};
 
-/// The default of the `regex` crate.
+/// The size limit of a compiled regular expression, equal to the `regex` crate's default.
 const MAX_PROGRAM_BYTES: usize = 10 << 20;
 
 /// Translates a Java regular expression for the `regex` crate. Unlike in Java, `\w` matches all Unicode letters; existing table and
@@ -24,7 +24,7 @@ fn compile(pattern: &str) -> Result<Regex, String> {
 
 /// A pattern that must match the whole text, as with Java's `Matcher.matches`. The error is one line.
 ///
-/// Look-around and backreferences are refused, so a search cannot fail.
+/// Patterns with look-around or backreferences are rejected at compile time, so that matching never returns an error.
 pub fn full_match_regex(pattern: &str) -> Result<regex::Regex, String> {
     anchored(pattern, |pattern| {
         regex::Regex::new(pattern)
@@ -32,7 +32,7 @@ pub fn full_match_regex(pattern: &str) -> Result<regex::Regex, String> {
     })
 }
 
-/// As [`full_match_regex`], with look-around and backreferences.
+/// Compiles a Java pattern that must match the whole input. Unlike [`full_match_regex`], it supports lookaround and backreferences.
 pub(crate) fn backtracking_full_match_regex(pattern: &str) -> Result<Regex, String> {
     anchored(pattern, compile)
 }
@@ -44,7 +44,7 @@ fn anchored<T>(pattern: &str, compile: fn(&str) -> Result<T, String>) -> Result<
     compile(&format!("^(?:{pattern})$"))
 }
 
-/// `Matcher.replaceFirst` for texts that match the pattern as a whole.
+/// A regex and a replacement string that work like Java's `Matcher.replaceFirst`, but only on strings that the regex matches in full.
 pub(crate) struct Replacement {
     whole: Regex,
     first: Regex,

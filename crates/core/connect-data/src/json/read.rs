@@ -285,7 +285,7 @@ impl Visitor<'_> for FieldIndex<'_> {
     }
 }
 
-/// An entry of a map whose keys are not strings.
+/// Deserializes one entry of a map with non-string keys, which JSON represents as a `[key, value]` pair.
 struct Pair<'a>(Reader<'a>, Reader<'a>);
 
 impl<'de> DeserializeSeed<'de> for Pair<'_> {

@@ -1,4 +1,4 @@
-//! What the transforms of fields have in common.
+//! Settings and helpers shared by the single message transforms that operate on a record's fields.
 
 use std::sync::Arc;
 

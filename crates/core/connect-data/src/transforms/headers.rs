@@ -1,4 +1,5 @@
-//! `InsertHeader`, `DropHeaders` and `HeaderFrom`.
+//! The transforms for record headers: `InsertHeader` adds one, `DropHeaders` removes some, and `HeaderFrom` makes them from key or value
+//! fields.
 
 use std::sync::Arc;
 

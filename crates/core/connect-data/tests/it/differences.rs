@@ -2,7 +2,7 @@
 
 use crate::recorded::Interpreter;
 
-/// The output of the last command, or its error.
+/// Runs test script commands in a new interpreter, and returns the last command's output or error message.
 fn last(commands: &[&str]) -> String {
     let mut interpreter = Interpreter::default();
     let results: Vec<_> = commands.iter().map(|command| interpreter.run(command)).collect();

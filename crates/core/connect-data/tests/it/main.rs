@@ -1,4 +1,4 @@
-//! Tests through the public API.
+//! Integration tests of the Connect data crate through its public API.
 
 #![allow(clippy::unwrap_used)]
 

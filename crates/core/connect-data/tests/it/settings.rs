@@ -1,4 +1,4 @@
-//! Setting definitions, and the chain that a connector's settings describe.
+//! Tests of setting definitions, and of building a transform chain from a connector's settings.
 
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConfigDef, ConfigProblem, Setting, Validator, converters};

@@ -1,4 +1,4 @@
-//! AlterPartition in the scripts' notation, and its response as text.
+//! The test script command `in-sync`, which sends an AlterPartition request to the controller and formats the response as text.
 
 use headwater_base::{NodeId, PartitionIndex, Uuid};
 use headwater_controller::Decision;
@@ -10,8 +10,8 @@ use crate::requests::{error, flag, number, value};
 use crate::scripts::epoch;
 use crate::world::World;
 
-/// `in-sync LEADER [epoch=N]`, then lines `TOPIC PARTITION BROKER[:EPOCH],… [leader-epoch=N] [partition-epoch=N] [recovering]`. Omitted
-/// values default to the controller's state.
+/// Runs a test script command as an AlterPartition request. The syntax is `in-sync LEADER [epoch=N]`, then lines `TOPIC PARTITION
+/// BROKER[:EPOCH],… [leader-epoch=N] [partition-epoch=N] [recovering]`. Omitted values default to the controller's state.
 pub fn run(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> {
     let broker_id = number(&command[0][1]);
     let broker_epoch = epoch(world, &command[0], broker_id);

@@ -1,4 +1,4 @@
-//! Mutations that exceed a client's quota, and changes of quotas.
+//! Tests the controller mutation quota: requests that exceed a client's quota, and changes to the quota.
 
 use headwater_controller::{AlterClientQuotas, Bootstrap, DeleteTopics, MutatingClient, OfClient};
 use headwater_metadata::MetadataVersion;

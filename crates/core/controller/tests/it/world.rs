@@ -88,7 +88,7 @@ impl World {
         self.run(Activate(bootstrap))
     }
 
-    /// A broker with one directory, registered and unfenced.
+    /// Registers a broker with one log directory, and sends the heartbeat that unfences it.
     pub fn start_broker(&mut self, id: i32) {
         let response = self.run(registration(id, 1, &[id])).answer;
         assert_eq!(response.error_code, 0);

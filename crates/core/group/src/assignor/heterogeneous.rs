@@ -44,7 +44,7 @@ struct Builder {
 }
 
 impl Builder {
-    /// Members keep their partitions of topics that they still subscribe to.
+    /// Gives each member its current partitions again, for the topics to which it still subscribes.
     fn keep(&mut self, group: &GroupSpec<'_>) {
         for (index, member) in (0..).zip(&group.members) {
             for (topic, partitions) in member.assigned.iter() {

@@ -14,7 +14,7 @@ use super::{
 
 /// The state of splitting one topic into ranges.
 struct RangeSplit {
-    /// The next partition to assign, and the partition count.
+    /// The topic's next unassigned partition, out of `count` partitions.
     next: i32,
     count: i32,
     /// Partitions per member, and the number of members that still get an extra one.

@@ -212,7 +212,7 @@ impl DecisionBuilder<'_> {
             initial.member_added = true;
         }
         group.put(Member::joined(Arc::clone(&id), joining.request, joining.caller, joining.ticket));
-        // A new member cannot send heartbeats before the JoinGroup response. This timeout removes it if it has given up.
+        // Start a timer that removes the new member if it gives up, because it sends no heartbeats until the JoinGroup response.
         self.member_timer(&id, Some(NEW_MEMBER_JOIN_TIMEOUT_MS));
         self.rebalance_or_complete(&format!("member {id} joins; client reason: {}", joining.reason()));
     }
@@ -260,7 +260,7 @@ impl DecisionBuilder<'_> {
     }
 }
 
-/// A random id as Java writes one (RFC 9562, version 4).
+/// Formats random bits as a hyphenated version 4 UUID (RFC 9562), like Java's `UUID.toString`.
 fn hyphenated(random: u128) -> String {
     let version_4 = (random & !(0xf << 76) & !(0x3 << 62)) | (0x4 << 76) | (0x2 << 62);
     let hex = format!("{version_4:032x}");

@@ -1,4 +1,4 @@
-//! SyncGroup (key 14) to a classic group: the leader brings the assignment, the others fetch theirs
+//! Handles SyncGroup (key 14) for a classic group: the group leader submits the assignment, and each member receives its part
 //! (`classicGroupSyncToClassicGroup`).
 //!
 //! The group is stable as soon as the record of its generation is appended. The responses are sent when it is committed.

@@ -166,7 +166,7 @@ fn why(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> Str
     }
 }
 
-/// The member, updated from the request. Omitted fields keep their values.
+/// Returns a copy of the group member with the heartbeat request's fields applied. Fields that the request omits keep their values.
 fn updated(
     member: &ConsumerMember,
     request: &ConsumerGroupHeartbeatRequest,

@@ -59,7 +59,7 @@ impl Shard {
     }
 }
 
-/// A static member that leaves temporarily keeps its assigned partitions and releases those pending revocation.
+/// Returns the state of a static member that leaves temporarily: it keeps its assigned partitions and releases those pending revocation.
 fn away(member: &ConsumerMember) -> ConsumerMember {
     let mut assigned = member.assigned.clone();
     assigned.values_mut().flat_map(BTreeMap::values_mut).for_each(|since| *since = 0);

@@ -1,4 +1,4 @@
-//! Records of consumer groups, as they are written (`GroupCoordinatorRecordHelpers`).
+//! Builds the `__consumer_offsets` records that store the state of consumer groups, like Kafka's `GroupCoordinatorRecordHelpers`.
 
 use headwater_protocol::group::consumer_group_current_member_assignment_key::ConsumerGroupCurrentMemberAssignmentKey;
 use headwater_protocol::group::consumer_group_member_metadata_key::ConsumerGroupMemberMetadataKey;
@@ -34,12 +34,12 @@ fn regex_key(group: &str, regex: &str) -> ConsumerGroupRegularExpressionKey {
     ConsumerGroupRegularExpressionKey { group_id: group.to_owned(), regular_expression: regex.to_owned() }
 }
 
-/// A member's metadata and subscription.
+/// Builds the coordinator record that stores a consumer group member's metadata and subscription.
 pub(super) fn subscription(group: &str, member: &ConsumerMember) -> GroupRecord {
     GroupRecord::ConsumerMember(member_key(group, &member.id), Some(member.subscription_value()))
 }
 
-/// A member's current assignment.
+/// Builds the coordinator record that stores a consumer group member's current assignment.
 pub(super) fn current(group: &str, member: &ConsumerMember) -> GroupRecord {
     GroupRecord::ConsumerCurrent(current_key(group, &member.id), Some(member.assignment_value()))
 }
@@ -63,7 +63,7 @@ pub(super) fn epoch(group: &str, epoch: i32, metadata_hash: i64) -> GroupRecord 
     GroupRecord::ConsumerGroup(key, Some(ConsumerGroupMetadataValue { epoch, metadata_hash }))
 }
 
-/// The topics that a regular expression matches.
+/// Builds the coordinator record that stores which topics a group's subscription regex matches.
 pub(super) fn regex(group: &str, regex: &str, resolved: &ResolvedRegex) -> GroupRecord {
     let value = ConsumerGroupRegularExpressionValue {
         topics: resolved.topics.iter().cloned().collect(),

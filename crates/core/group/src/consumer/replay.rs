@@ -78,7 +78,8 @@ impl Shard {
         }
     }
 
-    /// The group that a record applies to. A tombstone does not create it.
+    /// Returns the consumer group that a replayed record applies to. A missing group is created only with `create`, which is false for
+    /// tombstones.
     fn consumer_for(&mut self, id: &str, create: bool) -> Option<&mut ConsumerGroup> {
         let is_there = matches!(self.groups.get(id), Some(Group::Consumer(_)));
         (create || is_there).then(|| self.consumer_mut(id))

@@ -26,7 +26,7 @@ impl PartitionCounts for Counts<'_> {
 
 /// A new target assignment.
 pub(super) struct Computed {
-    /// Records for the members whose target changed.
+    /// The coordinator records that store the new target assignment of each member whose target changed.
     pub(super) records: Vec<GroupRecord>,
     /// The target assignment of the member that sent the request.
     pub(super) of_member: Arc<TopicPartitions>,

@@ -1,8 +1,8 @@
 //! OffsetFetch (key 9): the committed offsets of one group, for some or all partitions (`fetchOffsets`, `fetchAllOffsets`).
 //!
-//! An unknown group has no offsets. A request by topic id ignores offsets of a deleted topic with the same name. If the request
-//! requires stable offsets, one that an open transaction may change gives UNSTABLE_OFFSET_COMMIT. The driver delays the response until
-//! the group's records are committed.
+//! An unknown group has no offsets. A request by topic id ignores offsets of a deleted topic with the same name. If the request requires
+//! stable offsets, an offset that an open transaction may change gives UNSTABLE_OFFSET_COMMIT. The coordinator runtime delays the
+//! response until the group's records are committed.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;

@@ -38,9 +38,9 @@ const OFFSET_COMMIT_EXPIRING_VERSION: i16 = 1;
 /// A record that changes a shard. A value of `None` is a tombstone.
 #[derive(Clone, Debug, PartialEq)]
 pub enum GroupRecord {
-    /// A generation of a classic group.
+    /// The group metadata record of a classic group, which stores one generation with its members and assignments.
     Group(GroupMetadataKey, Option<GroupMetadataValue>),
-    /// A record of the streams group with this id.
+    /// A `__consumer_offsets` record for a streams group, with the group's id.
     Streams(String, StreamsRecord),
     /// A committed offset.
     Offset(OffsetCommitKey, Option<OffsetCommitValue>),
@@ -48,7 +48,7 @@ pub enum GroupRecord {
     Share(ShareRecord),
     /// The epoch of a consumer group.
     ConsumerGroup(ConsumerGroupMetadataKey, Option<ConsumerGroupMetadataValue>),
-    /// Topics of a consumer group, as they were written before 4.1.
+    /// A ConsumerGroupPartitionMetadata record, in which Kafka before 4.1 stored the metadata of a consumer group's subscribed topics.
     ConsumerPartitionMetadata(ConsumerGroupPartitionMetadataKey, Option<ConsumerGroupPartitionMetadataValue>),
     /// The metadata and subscription of a consumer group member.
     ConsumerMember(ConsumerGroupMemberMetadataKey, Option<ConsumerGroupMemberMetadataValue>),

@@ -23,15 +23,15 @@ const VERSION: i16 = 0;
 pub enum ShareRecord {
     /// A member's subscription.
     Member(MemberKey, Option<MemberValue>),
-    /// The group epoch.
+    /// The `ShareGroupMetadata` record, which stores the share group's epoch.
     Epoch(EpochKey, Option<EpochValue>),
-    /// The epoch of the target assignment.
+    /// A ShareGroupTargetAssignmentMetadata record, which stores the epoch of the group's target assignment.
     TargetEpoch(TargetEpochKey, Option<TargetEpochValue>),
     /// A member's target assignment.
     Target(TargetKey, Option<TargetValue>),
     /// A member's current assignment.
     Current(CurrentKey, Option<CurrentValue>),
-    /// The partitions that have share state.
+    /// A ShareGroupStatePartitionMetadata record, which lists the partitions for which the group has share state.
     Topics(TopicsKey, Option<TopicsValue>),
 }
 

@@ -23,7 +23,7 @@ const VERSION: i16 = 0;
 /// A record of a streams group, without the group's id. A string is a member id; a value of `None` is a tombstone.
 #[derive(Clone, Debug, PartialEq)]
 pub enum StreamsRecord {
-    /// The group epoch.
+    /// The streams group's metadata record, which holds the group epoch.
     Metadata(Option<StreamsGroupMetadataValue>),
     /// The topology of the streams group.
     Topology(Option<StreamsGroupTopologyValue>),

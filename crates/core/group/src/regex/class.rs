@@ -110,7 +110,7 @@ fn range(cursor: &mut Cursor, out: &mut String, low: char) -> Result<(), SyntaxE
     Ok(())
 }
 
-/// Reads `pL`, `p{Greek}` or `P{^Greek}`.
+/// Translates a Unicode class escape, such as `\pL`, `\p{Greek}` or `\P{^Greek}`, whose backslash has been consumed.
 pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(), SyntaxError> {
     let mut negative = cursor.next() == Some('P');
     let name = match cursor.next() {

@@ -58,7 +58,7 @@ impl SyntaxError {
     }
 }
 
-/// A compiled expression.
+/// A compiled regular expression for matching the topic names of a subscription.
 #[derive(Clone, Debug)]
 pub struct Pattern(Regex);
 

@@ -60,7 +60,7 @@ fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BT
     let sharing = members.div_ceil(partitions.len());
     let slots = sharing * partitions.len();
     let mut free: BTreeMap<Partition, usize> = partitions.iter().map(|it| (*it, sharing)).collect();
-    // The members that had the most partitions get the larger quotas, so that few partitions move.
+    // If the partitions do not divide evenly, give the extra ones to the members that had the most, so that few move.
     let mut order: Vec<usize> = (0..members).collect();
     order.sort_by_key(|member| Reverse(previous[*member].len()));
     let mut unfilled = VecDeque::new();

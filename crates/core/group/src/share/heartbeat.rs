@@ -41,7 +41,7 @@ pub struct ShareGroupHeartbeat {
     pub caller: Caller,
 }
 
-/// The result of a heartbeat.
+/// The response to a ShareGroupHeartbeat request, and any subscribed partitions whose share state must be initialized.
 #[derive(Clone, Debug)]
 pub struct HeartbeatOutcome {
     pub response: ShareGroupHeartbeatResponse,
@@ -163,13 +163,13 @@ struct Heartbeat<'a> {
     context: &'a Context<'a>,
     group: &'a ShareGroup,
     request: &'a ShareGroupHeartbeatRequest,
-    /// The member before the request.
+    /// The share group member's state before this heartbeat.
     member: &'a ShareMember,
     /// The member's subscription after the request.
     subscription: &'a Subscription,
     /// The topics of each member after the request.
     subscriptions: BTreeMap<&'a str, &'a BTreeSet<String>>,
-    /// The topics that any member subscribes to after the request.
+    /// The union of all members' subscribed topics, once this heartbeat has been applied.
     subscribed: BTreeSet<&'a str>,
     decision: Decision,
 }
@@ -234,7 +234,8 @@ impl Heartbeat<'_> {
         (assignable, missing)
     }
 
-    /// The group epoch after the request.
+    /// Returns the share group's epoch after this heartbeat, bumped if its members, subscriptions, topics or share state initialization
+    /// require a new assignment.
     fn update_epoch(&mut self, assignable: &TopicPartitions, initializes: bool) -> i32 {
         let (group, id, client) = (self.group, &self.request.member_id, &self.subscription.client_id);
         let hash = metadata_hash(self.context.image, self.subscribed.iter().copied());

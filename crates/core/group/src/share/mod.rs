@@ -34,7 +34,7 @@ pub use state::{
     StateInitialized,
 };
 
-/// An error code with its message.
+/// The Kafka error code and message of a failed share group operation.
 pub type ShareError = (ErrorCode, String);
 
 headwater_coordinator::operations! { Shard,

@@ -93,7 +93,7 @@ impl ShareGroup {
         ]
     }
 
-    /// Removes a group that has no members.
+    /// Returns the tombstone records that delete this share group, which must have no members.
     pub(crate) fn tombstones(&self) -> Vec<GroupRecord> {
         let group_id = || self.id.to_string();
         let records = [

@@ -26,18 +26,18 @@ pub struct Initialization {
 /// Tells the group coordinator for which partitions the [`Initialization`] of share state has succeeded or failed.
 #[derive(Clone, Debug)]
 pub struct StateInitialized {
-    /// `group.id`.
+    /// The id of the share group whose state initialization is reported.
     pub group: String,
     /// The partitions whose share state is now initialized.
     pub succeeded: TopicPartitions,
-    /// Partitions that a later heartbeat has to initialize again.
+    /// The partitions whose share state initialization failed. A later heartbeat retries it.
     pub failed: TopicPartitions,
 }
 
 /// The first step of AlterShareGroupOffsets. Creates the group if it does not exist.
 #[derive(Clone, Debug)]
 pub struct BeginStateReset {
-    /// `group.id`.
+    /// The id of the share group whose offsets are altered.
     pub group: String,
     /// The partitions that get a new start offset.
     pub partitions: TopicPartitions,
@@ -63,7 +63,7 @@ pub struct StateDeleted {
 /// Lists the partitions of a share group whose state is initialized.
 #[derive(Clone, Debug)]
 pub struct InitializedPartitions {
-    /// `group.id`.
+    /// The id of the share group whose initialized partitions are listed.
     pub group: String,
 }
 

@@ -88,7 +88,7 @@ impl World {
         self.ask(ShareGroupHeartbeat { request, caller: Caller::default() }).map_err(|(error, _)| error)
     }
 
-    /// The member's epoch and partitions after a heartbeat.
+    /// Sends a heartbeat for `member`, and returns the member epoch and the assigned partitions in the response.
     fn assigned(&mut self, member: &str, epoch: i32) -> (i32, Vec<i32>) {
         let response = self.heartbeat(member, epoch).expect("a member").response;
         let topics = response.assignment.expect("a full request").topic_partitions;

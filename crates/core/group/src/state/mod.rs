@@ -98,7 +98,7 @@ pub struct Shard {
 }
 
 impl Shard {
-    /// The classic group of an id.
+    /// Returns the group with this group id, if it exists and uses the classic protocol.
     pub(crate) fn classic(&self, id: &str) -> Option<&Arc<ClassicGroup>> {
         match self.groups.get(id) {
             Some(Group::Classic(group)) => Some(group),

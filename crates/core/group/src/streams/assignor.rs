@@ -7,8 +7,8 @@
 //! 3. the process that reports the highest offset for it;
 //! 4. the member with the fewest tasks, in the least loaded process.
 //!
-//! A member that has to give up tasks gives up those whose state an underloaded process has on disk. So an instance that restarts
-//! gets its old tasks back, although other instances have run them in the meantime.
+//! An overloaded member first gives up the tasks whose state an underloaded process has on disk. A restarted instance therefore gets its
+//! old tasks back, even if other instances ran them meanwhile.
 //!
 //! Standby tasks are assigned by the same preferences as active tasks, but never to a process that already has the task. Racks and client
 //! tags are ignored.

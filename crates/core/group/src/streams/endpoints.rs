@@ -12,7 +12,7 @@ use crate::state::streams::task::{Role, by_subtopology};
 use crate::state::streams::topology::{Topology, input_topics};
 
 impl Update<'_> {
-    /// Returns the endpoint information epoch after this decision, bumped if `changed`.
+    /// Returns the streams group's endpoint information epoch, incrementing it first if the members' endpoints have `changed`.
     pub(super) fn endpoint_epoch(&mut self, changed: bool) -> i32 {
         let known = self.soft.and_then(|soft| soft.endpoint_epoch);
         let epoch = known.unwrap_or_else(|| {

@@ -50,7 +50,7 @@ pub struct StreamsGroupHeartbeat {
     pub version: i16,
 }
 
-/// The result of a heartbeat.
+/// The response to a StreamsGroupHeartbeat request, and any missing internal topics that the broker must create.
 #[derive(Clone, Debug, Default)]
 pub struct HeartbeatResult {
     pub response: StreamsGroupHeartbeatResponse,
@@ -59,7 +59,7 @@ pub struct HeartbeatResult {
 }
 
 impl HeartbeatResult {
-    /// An error response.
+    /// Builds a StreamsGroupHeartbeat response with this error, and with no internal topics to create.
     #[must_use]
     pub fn error(error: ErrorCode, error_message: Option<String>) -> Self {
         let response =
@@ -285,7 +285,8 @@ impl Update<'_> {
         self.bump_epoch(metadata, EventKind::Rebalance, reason);
     }
 
-    /// Returns the offsets of the state that the member has on disk, if it reports any. A list that the request omits is unchanged.
+    /// Updates a streams member's task offsets (the positions of its local state) from its heartbeat, and returns them if any are known.
+    /// An offset list that the request omits keeps its previous value.
     fn update_offsets(
         &mut self,
         member: &Arc<str>,
@@ -421,7 +422,7 @@ fn owned_tasks(request: &StreamsGroupHeartbeatRequest) -> Option<Tasks> {
     Some(entries.flat_map(|(role, it)| expand(role, &it.subtopology_id, &it.partitions)).collect())
 }
 
-/// The member with the metadata of the request; a field that the request omits is unchanged.
+/// Returns a copy of the member, updated with the metadata in its heartbeat. Fields that the request omits stay unchanged.
 fn updated_member(member: &Member, request: &StreamsGroupHeartbeatRequest, caller: &Caller) -> Member {
     let mut member = member.clone();
     let metadata = &mut member.metadata;

@@ -1,7 +1,7 @@
 //! Moves a member one step toward its target assignment (`CurrentAssignmentBuilder`).
 //!
-//! A member first revokes what it must not keep, in its old epoch. It then gets the target's epoch, and each new task as soon as
-//! the previous owner has released it.
+//! A member first revokes the tasks that it must give up, while keeping its old epoch. It then moves to the target assignment's epoch,
+//! and gets each new task as soon as the previous owner has released it.
 
 use headwater_base::error_code::ErrorCode;
 

@@ -1,4 +1,5 @@
-//! When the target assignment is computed, and its records (`TargetAssignmentBuilder`).
+//! Decides when to recompute a streams group's target assignment, computes it, and builds the records that store it
+//! (`TargetAssignmentBuilder`).
 
 use std::sync::Arc;
 
@@ -36,7 +37,8 @@ impl Update<'_> {
         last_ms == 0 || self.context.since_ms(last_ms) >= i64::from(interval_ms)
     }
 
-    /// Computes and writes the target assignment of the group's epoch, and returns the sender's part.
+    /// Computes and stores the target assignment for the current group epoch. Returns the tasks assigned to `sender`, the member whose
+    /// heartbeat is being handled.
     pub(super) fn assign(
         &mut self,
         topology: &Topology,

@@ -37,14 +37,14 @@ struct Member {
     assigned: Arc<TopicPartitions>,
 }
 
-/// A group that changes from round to round.
+/// A simulated consumer group, with its members and topics, which the test changes between runs of the assignor.
 #[derive(Clone)]
 struct Group {
     assignor: &'static Assignor,
     counts: BTreeMap<Uuid, i32>,
     members: BTreeMap<String, Member>,
     same: bool,
-    /// Use ids that Kafka's hash sets iterate in sorted order, so that its results are predictable.
+    /// Whether to generate member ids that Kafka's hash sets iterate in sorted order, which makes its assignments predictable.
     ordered: bool,
     joined: usize,
 }
@@ -186,7 +186,8 @@ impl Group {
     }
 }
 
-/// Random groups that change over several rounds. Each round starts from the previous target assignment.
+/// Generates random groups, changes each over several rounds, and returns every round's group and checked target assignment. Each round
+/// starts from the previous target assignment.
 fn rounds(seed: u64, count: usize) -> Vec<(Group, Vec<Arc<TopicPartitions>>)> {
     let mut rng = Rng(seed);
     let mut all = Vec::new();
@@ -262,7 +263,7 @@ fn a_large_group_is_assigned_quickly() {
             let second = begin.elapsed();
             group.check(&targets);
             eprintln!("{assignor:?} {same}: {first:?}, then {second:?}");
-            // The time limit is loose because the machine may be busy.
+            // Allow each assignment far more time than it needs, because the test machine may be busy.
             assert!(first.as_secs() < 30 && second.as_secs() < 30, "tens of ms when optimized");
         }
     }

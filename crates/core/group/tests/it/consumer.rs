@@ -60,7 +60,7 @@ impl World {
         self.image = delta.apply(Provenance { offset, ..Provenance::default() }).0;
     }
 
-    /// Makes a topic, or grows it.
+    /// Creates a topic with `partitions` partitions, or adds partitions to an existing topic, and notifies the coordinator.
     pub fn set_topic(&mut self, name: &str, partitions: i32) {
         let fresh = Uuid(topic_id(name).0 | self.dropped << 64);
         let id = self.image.topics.id_of(name).unwrap_or(fresh);
@@ -95,7 +95,7 @@ impl World {
     }
 }
 
-/// Whether this line is a command for the consumer protocol.
+/// Whether a test script line, split into words, is one of the script commands for the consumer group protocol.
 pub fn is_consumers(words: &[&str]) -> bool {
     matches!(words, ["topic" | "drop" | "cdescribe" | "list" | "resolve" | "set" | "gset" | "simple", ..])
         || matches!(words, [_, "joins" | "beats" | "leaves" | "goes", ..])

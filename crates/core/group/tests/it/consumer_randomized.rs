@@ -432,7 +432,7 @@ impl RandomScenario {
         }
     }
 
-    /// Runs without faults or changes, with a heartbeat from every client each second.
+    /// Lets the group stabilize: runs two simulated minutes without faults or changes, with a heartbeat from every client each second.
     fn come_to_rest(&mut self) {
         self.world.broken = false;
         self.lives = 0;

@@ -1,4 +1,4 @@
-//! Scripts: each command is followed by its expected output.
+//! Script-driven tests of the group coordinator. In a script, each command is followed by its expected output.
 //!
 //! `A join g range:x` — client A joins group g; further words: `as=B` with B's member id, `instance=`, `session=`,
 //! `rebalance=`, `v=`. `A sync 1 A=x B=y` (`A=t:0,1` for partitions), `A heartbeat 1`, `A leave`, `A commit 1 t-0=5`,
@@ -113,7 +113,8 @@ fn fetch_request(group: &str, places: &[&str], id_of: impl Fn(&str) -> Uuid) -> 
     }
 }
 
-/// The log entry for a producer's transactional command.
+/// Converts the script command `producer N sends …`, `commits` or `aborts` to a log entry: a transactional offset commit or a transaction
+/// marker.
 fn transactional(producer: ProducerId, words: &[&str]) -> Logged {
     match words {
         ["commits"] => Logged::End(producer, true),

@@ -1,4 +1,5 @@
-//! A shard with its log, a clock that is moved by hand, and clients that remember their member ids.
+//! The group coordinator's test harness: one coordinator shard with an in-memory log, a manually advanced clock, and clients that
+//! remember their member ids.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use headwater_metadata::Image;
 
 use crate::asked::Answer;
 
-/// A log entry.
+/// An entry in the test's simulated coordinator log: a group record or a transaction marker.
 #[expect(clippy::large_enum_variant, reason = "nearly every entry is the large one")]
 pub enum Logged {
     /// A group record in the test log, with the producer id if it was written in a transaction.
@@ -32,11 +33,11 @@ pub struct World {
     pub jobs: Vec<RegexJob>,
     /// The number of deleted topics, used to give a recreated topic a new id.
     pub dropped: u128,
-    /// Pending requests by ticket: the client's name, and the converter for its response.
+    /// The requests that await a response, by request number: the client's name, and the function that converts the response.
     asked: BTreeMap<u64, (String, ToAnswer)>,
     /// Skips comparing the state before and after each decision, which is slow for large states.
     pub large: bool,
-    /// The next appends fail.
+    /// While set, appends to the coordinator's log fail.
     pub broken: bool,
     tickets: u64,
     random: u128,
@@ -100,7 +101,7 @@ impl World {
         outcome
     }
 
-    /// Makes a decision, then appends and applies its records.
+    /// Runs `decide` against the test coordinator's state, then appends the records that it returns to the log and applies them.
     pub fn decide(&mut self, decide: impl FnOnce(&Shard, &Context<'_>) -> Decision) -> Outcome {
         self.random += 1;
         let look = |shard: &Shard| if self.large { String::new() } else { format!("{shard:?}") };
@@ -144,7 +145,7 @@ impl World {
         self.shard = shard;
     }
 
-    /// Appends an entry to the log and applies it.
+    /// Appends an entry to the test's coordinator log, and replays it into the coordinator's state.
     pub fn write(&mut self, logged: Logged) {
         replay(&mut self.shard, self.log.len(), &logged);
         self.log.push(logged);
@@ -191,7 +192,7 @@ impl World {
         assert_eq!(self.reloaded().replicated(), self.shard.replicated(), "the log alone tells the same");
     }
 
-    /// A shard loaded from the log.
+    /// Rebuilds the group coordinator's state by replaying the test's log, as after a failover.
     pub fn reloaded(&self) -> Shard {
         let mut shard = Shard::default();
         self.log.iter().enumerate().for_each(|(offset, logged)| replay(&mut shard, offset, logged));

@@ -18,7 +18,7 @@ pub struct Cleanable {
     pub reset: Option<Reset>,
     /// The size in bytes of the already compacted part of the log, before `first_dirty`.
     pub clean_bytes: u64,
-    /// Cleanable bytes from `first_dirty` on.
+    /// The size in bytes of the dirty (not yet compacted) part of the log that is eligible for compaction.
     pub cleanable_bytes: u64,
     /// By how many milliseconds the oldest dirty record exceeds `max.compaction.lag.ms`.
     pub overdue_ms: i64,
@@ -29,7 +29,7 @@ pub struct Cleanable {
 pub enum Reset {
     /// The checkpoint is below the log start offset.
     BeforeStart,
-    /// The checkpoint is above the log end offset.
+    /// The log cleaner's checkpointed offset is above the log end offset, so compaction restarts at the log start offset.
     BehindEnd,
 }
 

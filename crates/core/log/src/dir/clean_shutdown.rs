@@ -1,4 +1,4 @@
-//! `.kafka_cleanshutdown`: the last process closed all logs of the directory.
+//! The marker file `.kafka_cleanshutdown`, which shows that the previous broker process closed all logs in the log directory cleanly.
 //!
 //! Kafka writes JSON with its broker epoch, which the next process reports as the previous broker epoch (KIP-966). An empty file, as
 //! older versions write, is also valid but has no epoch.

@@ -29,7 +29,7 @@ pub enum MetaPropertiesError {
     /// The file cannot be decoded as text.
     #[error("{META_PROPERTIES}: not text")]
     NotText,
-    /// An I/O error.
+    /// An I/O error occurred while reading `meta.properties`.
     #[error(transparent)]
     Log(LogError),
 }

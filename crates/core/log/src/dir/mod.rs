@@ -75,7 +75,7 @@ impl Checkpoint {
 /// The subdirectories of a log directory, by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subdirectories {
-    /// Partitions, by directory name.
+    /// The partition directories, each as its name and its topic partition.
     pub partitions: Vec<(String, TopicPartition)>,
     /// Partitions whose deletion has begun: their directories may be removed.
     pub deleting: Vec<String>,

@@ -12,7 +12,7 @@ use crate::producer::AbortedTransaction;
 /// The contents of the files that accompany a remote segment, in Kafka's formats (`LogSegmentData`).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SegmentIndexes {
-    /// The offset index.
+    /// The contents of the remote segment's offset index, in Kafka's format.
     pub offsets: Vec<u8>,
     /// The time index.
     pub times: Vec<u8>,

@@ -1,7 +1,7 @@
 //! An index file of fixed-size entries in ascending order. The newest entries may be buffered in memory.
 //!
-//! Memory holds the unwritten tail, every [`BLOCK`]th entry, and the most recently read block. A lookup therefore costs at most one
-//! read, and a gigabyte of log needs a few KiB of memory.
+//! The index keeps in memory only its unwritten entries, every [`BLOCK`]th entry, and the most recently read block. A lookup therefore
+//! costs at most one disk read, and a gigabyte of log needs a few KiB of memory.
 
 use std::io;
 use std::sync::Arc;
@@ -160,7 +160,8 @@ impl<E: Entry> IndexFile<E> {
         Ok(number * BLOCK + self.block(number, mode)?.partition_point(&before) as u32)
     }
 
-    /// Whether `follows` holds for each stored entry and its predecessor. `start` precedes the first entry.
+    /// Checks the order of the index file's entries: `follows(previous, entry)` must be true for each. `start` serves as the predecessor
+    /// of the first.
     pub(crate) fn is_sorted(
         &mut self,
         mode: ReadMode,

@@ -1,4 +1,4 @@
-//! Appending batches.
+//! Appends record batches to a partition's log, as a leader or as a follower.
 //!
 //! An append checks the batch structure, checks producer sequences and transactions, rolls if needed, writes once, and only then
 //! updates the in-memory state. A failure before the write changes nothing; a failed write is truncated away.
@@ -94,20 +94,20 @@ pub enum AppendError {
         "Message batch size is {size} bytes in append, which exceeds the maximum configured segment size of {limit}."
     )]
     TooLarge {
-        /// Bytes of the batches.
+        /// The size in bytes of the rejected append, which exceeds `segment.bytes`.
         size: usize,
-        /// `segment.bytes`.
+        /// The `segment.bytes` limit that the append exceeds.
         limit: u32,
     },
     /// A follower or observer received offsets below its log end offset, or copied batches do not start at it.
     #[error("Unexpected offset in append. First offset {first} is less than the next offset {expected}.")]
     UnexpectedOffset {
-        /// First offset of the batches.
+        /// The base offset of the batch that was rejected.
         first: Offset,
         /// The log end offset, at which the batches should start.
         expected: Offset,
     },
-    /// A storage error.
+    /// The append failed because of an error in the log's storage.
     #[error(transparent)]
     Log(#[from] LogError),
 }
@@ -236,7 +236,8 @@ impl Log {
 
     /// Appends batches that a follower or observer fetched, keeping their offsets and epochs.
     ///
-    /// A single batch that is larger than `segment.bytes` gets a segment of its own: the leader accepted it under an earlier setting.
+    /// A single fetched batch that exceeds `segment.bytes` is written to its own segment rather than rejected, because the leader
+    /// accepted it under an earlier setting.
     ///
     /// # Errors
     /// See [`AppendError`]; the log is unchanged.

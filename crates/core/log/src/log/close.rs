@@ -35,7 +35,7 @@ impl Log {
         }
         self.write_topic_id()?;
         if self.active().is_none() && self.log_end_offset > Offset::ZERO {
-            // Create an empty segment, because only its file name preserves the log end offset.
+            // If the log has no segment, create an empty one, because only its file name preserves the log end offset across a restart.
             self.roll(self.active_since_ms)?;
         }
         let Some(active) = self.active().cloned() else {

@@ -43,8 +43,8 @@ impl Log {
         self.compacted_to
     }
 
-    /// Adopts [`Log::compacted_to`] of the log that this one was copied from. It is capped at the durable offset, because recovery
-    /// assumes that all data below it is durable.
+    /// Records that this log is a copy of one that was compacted up to `offset` ([`Log::compacted_to`]). The value is capped at the
+    /// durable offset, because recovery assumes that the compacted range is durable.
     ///
     /// # Errors
     /// I/O errors.

@@ -16,7 +16,8 @@ use crate::producer::entry::{BATCHES_TO_RETAIN, BatchMetadata};
 
 /// How many bytes before a producer's last batch are searched for its earlier batches.
 const LOOK_BACK_BYTES: u64 = 64 << 20;
-/// The maximum number of searches that wait to be run. Further producers request theirs with a later retry.
+/// The maximum number of queued searches of remote storage for duplicate batches. When the queue is full, a producer's search is
+/// requested again on a later retry.
 const MAX_PENDING_SEARCHES: usize = 64;
 
 /// A backward search for a producer's earlier batches that continues in remote storage.
@@ -36,13 +37,15 @@ impl BatchSearch {
         self.before
     }
 
-    /// Whether enough batches were found, or the search has reached its limit.
+    /// Whether the search for a producer's earlier batches can stop: it has found enough for duplicate detection, reached sequence 0, or
+    /// used up its byte limit.
     #[must_use]
     pub fn is_finished(&self) -> bool {
         self.found.len() >= BATCHES_TO_RETAIN || self.found[0].first_sequence() == 0 || self.bytes_left == 0
     }
 
-    /// Searches the next earlier batches of the log, which must be verified. Offsets that were already searched are ignored.
+    /// Continues the backward search for a producer's recent batches in `bytes`, the next older part of the log, which the caller must
+    /// have verified. Skips offsets that were already searched.
     pub fn scan(&mut self, bytes: &[u8]) {
         let (end, mut found) = (self.before, Vec::new());
         for batch in batches(bytes).map_while(Result::ok).take_while(|it| it.base_offset < end) {
@@ -68,7 +71,8 @@ impl Log {
         (!self.batch_searches.is_empty()).then(|| self.batch_searches.remove(0))
     }
 
-    /// Completes a producer's entry with the result of its search, unless the entry has been replaced.
+    /// Adds the earlier batches that `search` found to the producer's duplicate-detection state, unless that state has been replaced
+    /// since the search began.
     pub fn finish_batch_search(&mut self, search: &BatchSearch) {
         let (id, epoch) = search.producer;
         self.batch_searches.retain(|pending| pending.producer != search.producer);
@@ -79,7 +83,8 @@ impl Log {
         }
     }
 
-    /// The rest of a search that has found `local` on disk, if it continues in remote storage.
+    /// Continues the duplicate-detection search for a producer's recent batches in remote storage, given the batches `local` found on
+    /// disk. Returns the search to run, or `None` if none is needed.
     fn remote_search(&self, id: ProducerId, local: &[BatchMetadata]) -> Option<BatchSearch> {
         let entry = self.producers.get(id).filter(|_| self.has_remote_prefix())?;
         let found = [local, entry.batches()].concat();

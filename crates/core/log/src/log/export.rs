@@ -1,7 +1,7 @@
 //! Prepares closed segments for their upload to tiered storage.
 //!
-//! Replicas roll at different offsets, so an export may begin inside a segment. Its indexes are built from the verified batches, which
-//! also keeps a damaged index file out of remote storage.
+//! Replicas roll segments at different offsets, so an upload may begin inside a local segment. The uploaded indexes are therefore built
+//! from the verified batches, which also keeps a damaged index file out of remote storage.
 
 use std::io;
 use std::ops::Range;
@@ -25,15 +25,15 @@ const MAX_INDEX_INTERVAL_BYTES: u32 = 64 << 10;
 /// The local segments with records that are not in remote storage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Uncopied {
-    /// The number of those segments that are closed.
+    /// The number of closed local segments that have not been fully copied to remote storage.
     pub segments: u64,
-    /// The size of the closed ones.
+    /// The total size in bytes of the closed segments that have records not yet copied to remote storage.
     pub bytes: u64,
-    /// The end offset of the oldest one, if it is closed.
+    /// The end offset of the oldest segment that is not yet fully in remote storage, if that segment is closed.
     pub first_end_offset: Option<Offset>,
-    /// The age of the oldest closed one.
+    /// The age of the oldest closed segment that has records not yet in remote storage; 0 if there is none.
     pub first_age_ms: i64,
-    /// The size of all segments after the oldest one, including the active segment.
+    /// The total size of the segments that follow the oldest one not yet copied to remote storage, including the active segment.
     pub later_bytes: u64,
     /// The size of the segments of which no record has been copied, including the active segment.
     pub local_only_bytes: u64,
@@ -43,13 +43,13 @@ pub struct Uncopied {
 pub struct ExportedSegment {
     /// The offsets that the batches cover.
     pub offsets: Range<Offset>,
-    /// The file region of the batches.
+    /// The byte range of the segment file that is uploaded to remote storage.
     pub slice: LogSlice,
-    /// The length and CRC-32C of consecutive ranges of the region, to verify the copy.
+    /// The length and CRC-32C of each consecutive chunk of the bytes to upload, used to verify the uploaded copy.
     pub checksums: Vec<(u64, u32)>,
     /// The largest record timestamp, or the file's modification time if there is none.
     pub max_timestamp: i64,
-    /// The leader epochs of the batches.
+    /// The leader epoch entries that cover the batches to be uploaded to remote storage.
     pub epochs: Vec<EpochEntry>,
     /// The files that are uploaded with the batches.
     pub indexes: SegmentIndexes,
@@ -144,7 +144,7 @@ impl Log {
                 return Err(LogError::io(&self.dir)(io::ErrorKind::UnexpectedEof.into()));
             }
             for batch in batches(&bytes) {
-                // Check the CRC in this buffer too, because the uploaded object is compared with it.
+                // Verify each batch's CRC again in this buffer, because the buffer's checksum is used to verify the uploaded object.
                 let batch = batch.ok().filter(|it| it.verify_crc().is_ok()).ok_or_else(changed)?;
                 builder.add(batch.header());
                 from = batch.header().next_offset();

@@ -119,7 +119,7 @@ impl Log {
         };
         self.create_empty_file(segment)?;
         segment.close()?;
-        // Compaction can leave a segment empty, and then nothing was lost with it.
+        // Report no damage if the missing segment was empty, as it can be after compaction: no record was lost with it.
         if inspection.bounds.size == 0 {
             return Ok(Vec::new());
         }

@@ -20,7 +20,8 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 use crate::segment::expected::{Entry, Size};
 
-/// The result of comparing a directory with its manifest.
+/// The result of comparing a partition directory with its segment manifest: the listed segments, and the closed ones that differ from
+/// their entries.
 pub(super) struct Inventory {
     listed: Entries,
     /// The closed segments that differ from the manifest, by base offset, with the offset after their last valid batch.
@@ -71,7 +72,7 @@ impl Log {
                 Some(Size::Closed(bytes)) => segment.size()? != bytes,
                 Some(Size::Incomplete) => true,
                 Some(Size::Active) => false,
-                // An interrupted deletion can leave an incomplete segment unlisted. In a tiered log its offsets must stay readable.
+                // In a tiered log, recheck a segment that an interrupted deletion left unlisted, so that its offsets stay readable.
                 None => self.is_tiered() && inventory.listed.keys().next().is_some_and(|first| base < first),
             };
             if is_deleted {
@@ -139,7 +140,8 @@ impl Log {
     /// Corrects the leader epochs, transaction indexes and producer state that were computed while a closed segment lacked batches.
     /// Usually the producer snapshot after that segment predates the loss, so no later segment has to be read.
     ///
-    /// The snapshots at segment boundaries are corrected instead of deleted, because only they have the sequences of lost batches.
+    /// Producer snapshots at segment boundaries are corrected instead of deleted, because only they still have the sequence numbers of
+    /// lost batches.
     pub(super) fn replay_completed(&mut self, index: usize) -> Result<(), LogError> {
         let segment = self.segments[index].clone();
         self.restore_epochs(&segment)?;
@@ -156,7 +158,7 @@ impl Log {
             state.clone()
         });
         for later in index + 1..bases.len() {
-            // After missing batches, the replay continues with a snapshot that may lack the completed segment.
+            // Keep the producer sequences: after missing batches, replay resumes from a snapshot that may lack the repaired segment.
             let before = self.segments[later].missing().map(|_| state.clone());
             state = self.replay_segment(state, later)?;
             state.merge_sequences(&before.unwrap_or_default());
@@ -164,7 +166,7 @@ impl Log {
                 self.correct_snapshot(&mut state)?;
             }
         }
-        // This snapshot is replaced last. The segment is still listed as incomplete, so until then a restart repeats this replay.
+        // Replace the repaired segment's producer snapshot last: it is still listed as incomplete, so a restart repeats the replay.
         if let Some(snapshot) = first_snapshot {
             self.replace_snapshot(&snapshot)?;
         }
@@ -172,7 +174,8 @@ impl Log {
         self.note_unreplayed()
     }
 
-    /// Adds the sequences of the snapshot at the end of a replayed state to that state, and stores the result.
+    /// Merges the sequence numbers from the producer snapshot at the end offset of `state` into `state`, and rewrites that snapshot if it
+    /// is missing or differs.
     fn correct_snapshot(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
         let Some(stored) = self.snapshot_at(state.map_end_offset())? else {
             return self.write_snapshot_of(state);

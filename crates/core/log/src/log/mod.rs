@@ -75,11 +75,11 @@ pub struct Log {
     unsettled: bool,
     /// Recovery has changed the active segment's length, which a clean shutdown must sync.
     length_is_new: bool,
-    /// A segment replacement is in progress, so no segment may be removed.
+    /// Whether a segment replacement is in progress. While it is, no segment may be removed from the log.
     claimed: bool,
     /// The offset up to which the log was compacted, as stored in [`crate::names::COMPACTED`].
     compacted_to: Offset,
-    /// The directory could not be created yet.
+    /// Whether the partition's directory has yet to be created, because the attempts so far have failed.
     folder_is_missing: bool,
     /// Files with data that recovery or truncation removed, oldest first.
     set_aside: Vec<SetAside>,
@@ -88,7 +88,7 @@ pub struct Log {
     /// The offset range in which damaged batches were skipped while the producer state was rebuilt. Duplicate detection lacks those
     /// batches.
     unreplayed: Option<Range<Offset>>,
-    /// The searches in remote storage that appends have requested.
+    /// The pending searches of remote storage for a producer's earlier batch, which appends request to detect duplicates.
     batch_searches: Vec<BatchSearch>,
     /// Whether batches missing from this log are skipped as permanently lost, because no other replica can restore them; see
     /// [`Log::accept_losses`].

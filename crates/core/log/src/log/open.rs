@@ -169,7 +169,7 @@ impl Log {
         }
     }
 
-    /// Creates the directory, if it is not there yet.
+    /// Creates the log's partition directory if it does not exist yet.
     pub(super) fn create_folder(&mut self) -> Result<(), LogError> {
         if self.folder_is_missing {
             self.disk.create_dir(&self.dir).map_err(LogError::io(&self.dir))?;
@@ -309,7 +309,7 @@ impl Log {
         Ok(())
     }
 
-    /// Loads the epochs; false when they have to be collected from all batches.
+    /// Loads `leader-epoch-checkpoint`. Returns false if the leader epochs must instead be rebuilt by scanning all batches.
     fn load_epochs(
         &mut self,
         swept: &DirectoryContents,

@@ -50,7 +50,7 @@ impl Removal {
         }
         manifest.remove(..self.first_left).map_err(LogError::into_io)?;
         for files in &self.files {
-            // If all segments are being deleted, the first sync makes the newly rolled segment's directory entry durable.
+            // Sync the directory before each segment's renames. If all segments are deleted, this first makes the new one durable.
             disk.sync_dir(&self.dir)?;
             for path in files {
                 match disk.rename(path, &deleted(path)) {
@@ -70,7 +70,7 @@ impl Removal {
         Ok(())
     }
 
-    /// Removes the renamed files.
+    /// Deletes the files of the removed segments, which were renamed to `.deleted` earlier.
     ///
     /// # Errors
     /// The first I/O error; the remaining files are still attempted. The next startup deletes any that are left.
@@ -85,7 +85,7 @@ impl Removal {
         result
     }
 
-    /// Renames the files and deletes them immediately.
+    /// Renames the removed segments' files, and then deletes them without a delay.
     ///
     /// # Errors
     /// As [`Removal::rename`] and [`Removal::remove`].

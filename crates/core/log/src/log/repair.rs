@@ -27,14 +27,15 @@ use crate::segment::sync::SyncKind;
 /// Size of the copy buffer in bytes.
 const CHUNK_BYTES: u64 = 1 << 20;
 
-/// The repair of one damaged range.
+/// A planned repair of one damaged range of a log segment, with the segment and manifest that it changes.
 pub struct Repair {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,
     segment: Arc<Segment>,
     manifest: Arc<Manifest>,
     damage: Damage,
-    /// The offset after the segment, if the segment is closed and before the recovery point. Only then can it be replaced.
+    /// The end offset of the damaged segment if the repair may replace that segment, which requires it to be closed and below the
+    /// recovery point; otherwise `None`.
     replaceable_to: Option<Offset>,
     compacted_to: Offset,
 }
@@ -50,7 +51,7 @@ pub enum Repaired {
     Not(String),
 }
 
-/// The fetched batches that belong in a damaged range.
+/// Batches fetched from another replica to replace a damaged range of the log.
 struct Patch<'a> {
     bytes: &'a [u8],
     /// The offset from which the repair must fetch more batches from the other replica; `None` if the fetched batches cover the damaged

@@ -17,7 +17,8 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// All rules in the order of application. Each applies to the segments that the previous ones left.
+    /// The reasons for deleting segments, in the order in which retention checks them: log start offset, size, time. Each check sees only
+    /// the segments that the earlier ones kept.
     pub const ALL: [Reason; 3] = [Reason::Start, Reason::Size, Reason::Time];
 }
 
@@ -71,7 +72,7 @@ impl Log {
             }
         };
         let mut deletable = Vec::new();
-        // If the oldest records are remote, the leader expires those first.
+        // Delete nothing if this limit is off, or if older records are in remote storage: the leader must expire those first.
         if off || self.has_remote_prefix() {
             return Ok(deletable);
         }

@@ -21,7 +21,7 @@ use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, file_n
 use crate::segment::Segment;
 use crate::segment::sync::{SyncKind, into_permanent};
 
-/// A sync to be carried out, without the log's lock.
+/// The segments, files and directories that one sync must make durable, collected so that the I/O can run without the log's lock.
 pub struct SyncPlan {
     kind: SyncKind,
     segments: Vec<Arc<Segment>>,
@@ -66,7 +66,7 @@ impl SyncPlan {
         }
     }
 
-    /// Whether the plan has nothing to sync or write.
+    /// Whether this pending log sync has no files or directories to write or fsync.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.segments.is_empty() && self.files.is_empty() && self.dirs.is_empty() && self.replace.is_empty()
@@ -111,7 +111,8 @@ pub(super) struct SyncState {
     epochs_synced: u64,
     /// Whether the partition directory is new, so that its parent needs a sync too.
     folder_is_new: bool,
-    /// Number of truncations. A plan made before a truncation must not mark later appends as durable.
+    /// The number of log truncations. It detects an fsync that was prepared before a truncation, which must not mark later appends as
+    /// durable.
     truncations: u64,
     /// The offsets of the producer state snapshot of the last checkpoint, and of the snapshots written since.
     snapshots: Vec<Offset>,
@@ -129,7 +130,8 @@ pub(super) struct SyncState {
 /// The largest typical number of bytes per sync for which the segment is pre-filled with zeros. Writing this much twice (zeros, then
 /// data) costs less than a file system journal commit.
 const SMALL_STEP: u64 = 80 << 10;
-/// Caps one sync's contribution to the moving average, so that a single large sync has no lasting effect.
+/// The maximum bytes that one fsync contributes to the moving average of bytes per fsync, so that a single large one has no lasting
+/// effect.
 const LARGE_STEP: u64 = 8 * SMALL_STEP;
 
 /// A segment that is no longer active, with a sequence number that orders it among the log's segment rolls.
@@ -240,7 +242,7 @@ impl SyncState {
     }
 }
 
-/// The union of `segments` and `sealed`, without duplicates.
+/// Iterates over the segments that a sync covers: the earlier `sealed` segments, then `segments`, without duplicates.
 fn covered<'a>(segments: &'a [Arc<Segment>], sealed: &'a [Sealed]) -> impl Iterator<Item = &'a Arc<Segment>> {
     let first = segments.first().map_or(Offset(i64::MAX), |first| first.base());
     sealed.iter().map(|(_, segment)| segment).filter(move |segment| segment.base() < first).chain(segments)
@@ -345,7 +347,8 @@ impl Log {
         }
     }
 
-    /// Records that a sync plan has completed.
+    /// Records that the fsyncs in `plan` have completed. Unless the log was truncated meanwhile, this advances its durable offset and,
+    /// for a checkpoint, its recovery point.
     pub fn mark_durable(&mut self, plan: &SyncPlan) {
         let sync = &mut self.sync;
         sync.names_synced = sync.names_synced.max(plan.names);

@@ -24,11 +24,11 @@ use crate::segment::expected::{Entry, Size};
 
 /// The state that a replica needs to continue a log whose first records it does not store.
 pub struct LogPrefix {
-    /// From the log start offset to the first offset that the replica will store.
+    /// The offset range that the replica does not store locally: from the log start offset to its first local offset.
     pub offsets: Range<Offset>,
-    /// The leader epochs of the prefix.
+    /// The leader epoch history of the earlier records that the replica does not store locally.
     pub epochs: LeaderEpochs,
-    /// The producer state at the end of the prefix.
+    /// The producer state after the last of the earlier records that this replica does not store locally.
     pub producers: ProducerState,
 }
 
@@ -52,7 +52,8 @@ impl Log {
         self.local_start_offset() > self.log_start_offset
     }
 
-    /// The state at the local start offset, from which a future replica in another log directory starts.
+    /// Returns the leader epochs and the producer state at the local log start offset. They initialize the future replica when a tiered
+    /// log moves to another log directory.
     ///
     /// # Errors
     /// I/O errors.
@@ -62,7 +63,8 @@ impl Log {
         Ok(LogPrefix { offsets, epochs: self.epochs.clone(), producers })
     }
 
-    /// Deletes all segments and continues the log after `prefix`, durably.
+    /// Durably deletes all local segments and restarts the log at the end of `prefix`, which has the offsets, leader epochs and producer
+    /// state of the records in remote storage.
     ///
     /// # Errors
     /// I/O errors; then the log refuses further changes.
@@ -145,7 +147,8 @@ impl Log {
         }
     }
 
-    /// Splits a missing range that contains `tiered_end` in two segments, so that the one with a remote copy can be deleted.
+    /// If a range of locally lost offsets spans `tiered_end`, the end of the remote log, splits it into two segments there, so that the
+    /// part with a remote copy can be deleted.
     ///
     /// # Errors
     /// I/O errors.

@@ -68,8 +68,8 @@ impl Log {
         self.check_poison()?;
         self.check_claim()?;
         if offset >= self.log_end_offset {
-            // A former leader that appended nothing has an epoch entry at the log end. The next leader does not know that epoch, and
-            // would report a diverging epoch forever (`UnifiedLog.truncateTo`).
+            // Even if no record is truncated, remove an epoch entry at the log end, left by a former leader that appended nothing. The
+            // next leader does not know that epoch, and would report divergence forever (`UnifiedLog.truncateTo`).
             self.epochs_wait |= self.epochs.truncate_from_end(self.log_end_offset);
             return Ok(());
         }
@@ -217,7 +217,7 @@ impl Log {
         self.remove_indexes(segment)
     }
 
-    /// Removes a segment from disk, but keeps its `.log` as a set-aside file unless it is empty.
+    /// Removes a segment and its indexes, but keeps a non-empty `.log` file under another name.
     pub(super) fn set_segment_aside(
         &mut self,
         segment: &Segment,
@@ -252,7 +252,7 @@ impl Log {
         &self.set_aside
     }
 
-    /// Returns the expired set-aside files, which the caller must delete.
+    /// Stops tracking the expired files that preserve data removed from the log, and returns them. The caller must delete them.
     pub fn take_old_set_aside(&mut self, now_ms: i64) -> Vec<SetAside> {
         let (over, left) = self.set_aside.drain(..).partition(|aside| aside.is_over(now_ms));
         self.set_aside = left;

@@ -1,6 +1,7 @@
 //! The text of a manifest: a header, one line per segment, and a CRC-32C of all that.
 //!
-//! A segment's line has its base offset, its size, its largest timestamp, and the length and CRC-32C of its transaction index.
+//! Each segment's line in the manifest has its base offset, size and largest timestamp, and the length and CRC-32C of its transaction
+//! index.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -13,7 +14,7 @@ use crate::segment::expected::{Entry, Size};
 
 const HEADER: &str = "headwater segment manifest 1\n";
 
-/// Segments by base offset.
+/// The manifest's entry for each log segment, keyed by the segment's base offset.
 pub(crate) type Entries = BTreeMap<Offset, Entry>;
 
 pub(super) fn encode(entries: &Entries) -> String {

@@ -32,7 +32,7 @@ pub(crate) struct Manifest {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,
     is_enabled: bool,
-    /// Counts changes of the log's segments.
+    /// Incremented whenever the log's segments change. The manifest file is out of date while this differs from `listed_version`.
     version: AtomicU64,
     /// The version of the segment list that was last written to the manifest.
     listed_version: AtomicU64,
@@ -180,7 +180,7 @@ impl Listing {
             return Ok(());
         }
         stored.version = *version;
-        // The log directory's checkpoints are enough for a log with a single segment, so most small partitions need no manifest.
+        // Create no manifest for a single-segment log, like most small partitions: the log directory's checkpoints suffice for it.
         let is_trivial =
             stored.entries.is_empty() && entries.values().all(|it| *it == Entry::new(Size::Active));
         if !is_trivial && entries != stored.entries {

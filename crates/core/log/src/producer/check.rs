@@ -23,7 +23,8 @@ use super::entry::{BatchMetadata, ProducerEntry};
 pub enum Origin {
     /// A Produce request: epochs, sequences and transactions are checked.
     Client,
-    /// A coordinator of this node, or a transaction marker: epochs are checked, sequences are not.
+    /// The append comes from a coordinator on this node, or is a transaction marker. Its producer epoch is validated, but its sequence
+    /// numbers are not.
     Coordinator,
     /// Batches replicated from the partition leader or KRaft leader, which has already validated them.
     Replication,
@@ -54,7 +55,7 @@ pub enum ProducerError {
         offset: Offset,
         /// First sequence number of the batch.
         sequence: i32,
-        /// Last sequence number that was appended, −1 when none of this epoch was.
+        /// The producer's last appended sequence number; −1 if it has appended nothing in this producer epoch.
         current: i32,
         /// The batch's producer epoch and the current producer epoch, if the batch starts a new epoch.
         new_epoch: Option<(ProducerEpoch, ProducerEpoch)>,
@@ -158,7 +159,7 @@ pub struct CompletedTransaction {
 pub(super) struct Pending {
     pub(super) producer_id: ProducerId,
     pub(super) entry: ProducerEntry,
-    /// Whether anything was known of the producer's epoch before this append.
+    /// Whether the log had state for this producer's epoch before the append. If not, any first sequence number is accepted.
     known: bool,
     origin: Origin,
 }

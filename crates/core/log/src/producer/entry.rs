@@ -127,7 +127,8 @@ impl ProducerEntry {
         self.complete || usize::from(self.count) == BATCHES_TO_RETAIN
     }
 
-    /// Adds batches, oldest first, that precede the retained ones.
+    /// Completes the producer's recent batches for duplicate detection by prepending the older batches in `before` (oldest first), as far
+    /// as they fit.
     pub(super) fn complete(&mut self, before: &[BatchMetadata]) {
         self.complete = true;
         let room = BATCHES_TO_RETAIN - usize::from(self.count);

@@ -209,7 +209,7 @@ impl ProducerState {
             && recent.all(|(id, entry)| self.get(id).and_then(last_offset) == last_offset(entry))
     }
 
-    /// Takes the epochs and sequences of the producers that are more recent in `other`. The open transactions do not change.
+    /// Merges in each producer's epoch and sequence numbers from `other` if they are newer there. Open transactions are left unchanged.
     pub(crate) fn merge_sequences(&mut self, other: &ProducerState) {
         let recency =
             |entry: &ProducerEntry| (entry.epoch, entry.last_batch().map(|batch| batch.last_offset));

@@ -5,7 +5,8 @@
 //! | write zeros | logs with small syncs, which then write no metadata | the same |
 //! | reserve blocks only | all other logs, so that appends and writeback do not wait for block allocation | nothing |
 //!
-//! All unused space is released when the segment is sealed. Reserved blocks are also released when the log is idle, and after a crash.
+//! All unused preallocated space is released when the segment is sealed. Blocks reserved beyond the file's length are also released when
+//! the log is idle, and after a crash.
 
 use std::io::{self, IoSlice};
 use std::sync::Arc;
@@ -38,7 +39,7 @@ impl Preallocation {
 const LEAST_HEADROOM: u64 = 32 << 10;
 /// Minimum size of a block reservation, in bytes.
 const LEAST_RESERVED: u64 = 1 << 20;
-/// A log reserves at most the free disk space divided by this number.
+/// Limits preallocation: a log reserves at most the free disk space divided by this number.
 const SHARES: u64 = 1024;
 const PAGE: u64 = 4 << 10;
 static ZEROS: [u8; 16 << 10] = [0; 16 << 10];
@@ -104,7 +105,8 @@ impl Segment {
 }
 
 impl State {
-    /// Writes as many zeros ahead as the segment has data, so that a small log uses little space. No byte is written more than twice.
+    /// Preallocates the segment file by writing zeros after its end. The amount grows with the segment's size, so that a small log uses
+    /// little space. No byte is written more than twice.
     fn write_zeros(
         &mut self,
         file: &Arc<dyn DiskFile>,

@@ -167,7 +167,8 @@ impl Segment {
         self.disk.open(&path, OpenMode::Create).map_err(LogError::io(&path))
     }
 
-    /// Opens the transaction index. A missing file is created only if the aborted transactions are known.
+    /// Opens the segment's transaction index. A missing file is created only if the segment's aborted transactions are loaded in memory;
+    /// otherwise returns `None`.
     fn known_transaction_index(&self, state: &State) -> Result<Option<Arc<dyn DiskFile>>, LogError> {
         if state.aborted.is_some() {
             return self.transaction_index().map(Some);
@@ -179,8 +180,8 @@ impl Segment {
         }
     }
 
-    /// All files of the segment for a sync, the `.log` first. The segment drops its index handles, because thousands of logs are
-    /// checkpointed in turn and each would keep three open.
+    /// Flushes the indexes and returns the segment's files for syncing, the `.log` first. Closes the segment's own index handles, so that
+    /// checkpointing thousands of logs does not leave three files open for each.
     pub(crate) fn files(&self) -> Result<Vec<Arc<dyn DiskFile>>, LogError> {
         let mut state = self.lock();
         let was_open = state.log.is_some();

@@ -46,7 +46,8 @@ pub(crate) struct Integrity {
 }
 
 impl Segment {
-    /// The known damage and the recently appended range that apply to a read from offset `from`.
+    /// Returns what a read from offset `from` must check against: the segment's next known damaged range, and where its recently appended
+    /// data begins.
     pub(crate) fn integrity(&self, from: Offset) -> Integrity {
         let state = self.lock();
         let damage = state.damage.iter().find(|damage| damage.offsets.end > from).cloned();

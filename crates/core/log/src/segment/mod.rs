@@ -41,7 +41,7 @@ pub(crate) use scan::Located;
 pub struct TimestampOffset {
     /// The timestamp in milliseconds.
     pub timestamp: i64,
-    /// The offset that has this timestamp.
+    /// The offset of the record that has the accompanying timestamp.
     pub offset: Offset,
 }
 
@@ -67,11 +67,11 @@ pub(crate) struct State {
     allocated: u64,
     /// End of the reserved blocks; less than `allocated` if none are reserved past the end of the file.
     reserved: u64,
-    /// Writing zeros ahead or reserving blocks failed once, and is not retried.
+    /// Whether preallocating the segment file, by writing zeros or reserving blocks, has failed. It is then not attempted again.
     no_headroom: bool,
     offsets: Option<IndexFile<OffsetEntry>>,
     times: Option<IndexFile<TimeEntry>>,
-    /// Aborted transactions, once read.
+    /// The segment's aborted transactions; `None` until its transaction index has been read.
     aborted: Option<Vec<AbortedTransaction>>,
     /// Number of aborted transactions that have been written to the index file.
     aborted_stored: usize,
@@ -92,7 +92,7 @@ pub(crate) struct State {
     indexes_outdated: bool,
     /// This process created the segment, so it has checked the CRC of every batch.
     is_own: bool,
-    /// Where the bytes start that were appended since the file was opened; `None` once the segment is closed.
+    /// The file position of the first byte appended since the segment's file was opened; `None` once the segment is closed.
     fresh_from: Option<u64>,
     /// The segment was removed or replaced. Its file names may be reused, so it must not open them again.
     retired: bool,

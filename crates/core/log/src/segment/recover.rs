@@ -34,7 +34,7 @@ use crate::names::FileKind;
 /// A truncation of a segment by recovery.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cut {
-    /// The file, relative to the log directory.
+    /// The path of the segment file that recovery truncated, relative to the log directory.
     pub file: String,
     /// Byte position of the truncation: the end of the last complete batch.
     pub position: u64,
@@ -62,7 +62,7 @@ pub(crate) struct RecoveryParams {
     pub(crate) gapless: bool,
     /// Base offset of the next segment, if there is one.
     pub(crate) next_base: Option<Offset>,
-    /// Wall clock in milliseconds.
+    /// The wall-clock time of the segment recovery, in milliseconds since 1970.
     pub(crate) now_ms: i64,
 }
 
@@ -86,7 +86,7 @@ pub(crate) struct Recovered {
     /// The offset after the last batch.
     pub(crate) end_offset: Offset,
     pub(crate) cut: Option<Cut>,
-    /// The file that preserves the truncated bytes.
+    /// The separate file in which recovery saved the bytes that it truncated from the segment, if any.
     pub(crate) set_aside: Option<SetAside>,
     /// Bytes that were read and verified.
     pub(crate) scanned: u64,
@@ -254,7 +254,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Distinguishes a torn tail from damage. `padding` means that the tail is all zeros.
+    /// Decides during recovery whether a segment's invalid `tail` is an incomplete write, which can be truncated, or corruption.
+    /// `padding` means that the tail is all zeros.
     fn judge(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -342,8 +343,8 @@ impl Segment {
 
     /// Where a truncation to `offset` cuts the file, and the first offset that it removes. `None` if it removes nothing.
     ///
-    /// A batch or damaged range that contains `offset` is removed whole. So is a damaged range that would end the segment, because the
-    /// log end offset is read from the last batch.
+    /// Truncation removes the whole batch or damaged range that contains `offset`. It also removes a damaged range that would be left at
+    /// the segment's end, because the log end offset is read from the last batch.
     pub(crate) fn cut_point(&self, offset: Offset) -> Result<Option<(u64, Offset)>, LogError> {
         self.cut_point_in(&mut self.lock(), offset)
     }

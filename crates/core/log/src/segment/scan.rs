@@ -15,7 +15,7 @@ use crate::disk::{DiskFile, ReadMode};
 pub(crate) enum ScanError {
     /// No batch begins here, or it does not end before the end of the region.
     NoBatch(BatchError),
-    /// The batch's offsets do not follow those before it.
+    /// The batch's offsets are out of sequence with those of the preceding batches.
     Offsets { expected: Offset, found: Offset },
 }
 
@@ -100,12 +100,12 @@ const LOOKUP_CHUNK: usize = 4096;
 const WALK_CHUNK: usize = 256 * 1024;
 
 impl HeaderScan {
-    /// A scan with small reads, for a few batches.
+    /// Creates a batch header scan with a small read buffer, for lookups that visit only a few batches.
     pub(crate) fn lookup(file: Arc<dyn DiskFile>, position: u64, end: u64) -> HeaderScan {
         HeaderScan::new(file, position, end, LOOKUP_CHUNK)
     }
 
-    /// A scan with large reads, for many batches.
+    /// Creates a scan of batch headers that reads the file in large chunks, for iterating over many batches.
     pub(crate) fn walk(file: Arc<dyn DiskFile>, position: u64, end: u64) -> HeaderScan {
         HeaderScan::new(file, position, end, WALK_CHUNK)
     }

@@ -8,7 +8,7 @@ use crate::disk::DiskFile;
 use crate::error::LogError;
 use crate::names::FileKind;
 
-/// How much a sync covers.
+/// Which of a log's files an fsync covers: only the records, or also the indexes, producer snapshots and leader epochs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncKind {
     /// Syncs only the records.

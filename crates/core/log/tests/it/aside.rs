@@ -1,4 +1,4 @@
-//! Data that recovery removes from a log is set aside, reported, and deleted after a week.
+//! Tests that data which recovery removes from a log is saved in separate files, reported, and deleted after a week.
 
 use std::io::ErrorKind;
 

@@ -216,7 +216,7 @@ fn aborted(root: &Path, side: &str, case: &Case) -> Vec<(String, Vec<u8>)> {
     read.filter(|(_, bytes)| !bytes.is_empty()).collect()
 }
 
-/// Compacts all partition directories of one side with Apache Kafka's cleaner, and returns its output lines.
+/// Runs Apache Kafka's log cleaner on each test case's partition under the directory `{side}-{seed}`, and returns its output lines.
 fn compact_with_reference(jars: &Path, root: &Path, side: &str, cases: &[Case], now: i64) -> Vec<String> {
     let mut jobs = String::new();
     for case in cases {
@@ -257,7 +257,8 @@ fn offsets(line: &str) -> Vec<&str> {
     line.split(' ').enumerate().filter(|(at, _)| !(3..5).contains(at)).map(|(_, word)| word).collect()
 }
 
-/// Runs all rounds of all cases, and updates their cleaner checkpoints.
+/// Appends to each test case's logs and compacts them with both Kafka's cleaner and Headwater's, for several rounds. Compares the
+/// results, and updates the cases' cleaner checkpoints.
 fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
     for round in 0..ROUNDS {
         let now = START + round as i64 * DELETE_RETENTION_MS / 2;

@@ -46,7 +46,7 @@ pub fn compact(
     }
 }
 
-/// A batch of keyed records; an empty value is a tombstone.
+/// Appends one batch of key-value `records` with the timestamp `at`. An empty value becomes a tombstone.
 pub fn put(log: &mut Log, records: &[(&str, &str)], at: i64) {
     let mut builder = BatchBuilder::new(BatchOptions::default());
     for (key, value) in records {
@@ -263,7 +263,7 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let left = pairs(&seen(&log));
             assert!(left.iter().all(|record| before.contains(record)), "{what}");
             assert!(left.len() < before.len() || !finished, "{what}");
-            // The log accepts appends, and another compaction reaches the same result.
+            // Check that the recovered log accepts appends, and that compacting it again keeps all live keys.
             put(&mut log, &[("after", "1")], NOW);
             durable(&mut log, &disk);
             compact(&mut log, &disk, Some(checkpoint), LIMITS, 10_000).unwrap();
@@ -284,7 +284,8 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
     assert!(points > 30, "{points} crash points");
 }
 
-/// Time-based retention uses the modification time if a segment has no record timestamps left.
+/// A compacted segment must keep the modification time of the last segment merged into it, because time-based retention uses that time if
+/// no record timestamps are left.
 #[test]
 fn a_compacted_segment_keeps_the_modification_time_of_its_last_source() {
     let disk = MemDisk::new();

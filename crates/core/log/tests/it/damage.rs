@@ -1,4 +1,4 @@
-//! Recovery from torn tails, and from corruption in the middle of a log.
+//! Tests log recovery from an incomplete last write (a torn tail), and from corruption in the middle of a log.
 
 use std::sync::Arc;
 
@@ -163,7 +163,7 @@ fn d9_a_lost_sector_is_a_hole_at_any_alignment() {
         let whole = contents(&open(&disk.fork(), LogConfig::default(), OpenContext::clean(NOW)).0);
         for sector in begins[0] / 512..begins[3] / 512 {
             let copy = disk.fork();
-            // Data that was synced earlier survives.
+            // Zero the sector only from the first unsynced batch on, because data that was synced earlier survives a power loss.
             let start = (sector * 512).max(begins[0]);
             let zeros = vec![0; (sector * 512 + 512 - start) as usize];
             copy.open(FIRST, OpenMode::Existing).unwrap().write_at(&zeros, start).unwrap();
@@ -196,7 +196,7 @@ fn gaps_that_compaction_left_before_the_recovery_point_lose_nothing() {
     first.truncate(first.len().unwrap() - 2 * size).unwrap();
     first.sync_data().unwrap();
     disk.remove_file(&FIRST.replace(".log", ".index")).unwrap();
-    // Only recovery points after the gap are tested: a gap above the recovery point looks like a lost write.
+    // Test only recovery points after the missing batches: recovery would treat a gap above the point as a lost unsynced write.
     for recovery_point in bases[1..].iter().copied().chain([Offset(60)]) {
         let context = OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
         let (log, report) = open(&disk.fork(), small(), context);
@@ -281,7 +281,8 @@ fn d4_a_length_that_a_failed_sync_left_in_memory_is_set_again() {
     }
 }
 
-/// A shutdown whose sync fails is followed by a clean one, with no append in between. The truncated length must be durable.
+/// If the sync of one shutdown fails, the next clean shutdown must make the segment's truncated length durable, even with no append in
+/// between.
 #[test]
 fn d4_a_length_that_a_failed_stop_left_in_memory_is_synced_by_the_next() {
     let disk = MemDisk::new();
@@ -308,7 +309,8 @@ fn d4_a_length_that_a_failed_stop_left_in_memory_is_synced_by_the_next() {
     }
 }
 
-/// Without the transaction index entry, `read_committed` consumers would receive aborted records.
+/// Recovery must rewrite a transaction index entry whose sync failed. If the entry were lost, `read_committed` consumers would receive
+/// aborted records.
 #[test]
 fn d4_an_aborted_transaction_that_a_failed_sync_left_in_memory_is_written_again() {
     let disk = MemDisk::new();

@@ -23,7 +23,7 @@ fn a_batch_that_is_larger_than_a_segment_gets_its_own() {
     assert!(matches!(produced, Err(AppendError::TooLarge { .. })));
 }
 
-/// Three segments of ten batches with three records each.
+/// Creates a synced test log of three segments, each with ten batches of three records.
 fn filled(disk: &MemDisk) -> Log {
     let mut log = create(disk, small());
     for _ in 0..30 {

@@ -207,7 +207,7 @@ fn a_short_log_has_no_index_to_build_after_a_kill() {
     assert_eq!(contents(&log), [(0, 2)]);
 }
 
-/// Recovers a log with many small segments after a kill.
+/// Checks that a log can be recovered after a kill even if it has more segments than the limit on open files.
 #[test]
 fn e5_a_log_may_have_more_segments_than_files_may_be_open() {
     let (mut logs, open, disk) = logs(1, usize::MAX, &small());

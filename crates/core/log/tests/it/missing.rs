@@ -1,4 +1,4 @@
-//! Segments and indexes that differ from the manifest.
+//! Tests of logs whose segment and index files do not match the log's manifest.
 
 use std::ops::Range;
 
@@ -16,7 +16,8 @@ fn config() -> LogConfig {
     LogConfig { has_manifest: true, ..small() }
 }
 
-/// Several segments and epochs. Two producers have overlapping transactions, so one is open at every offset.
+/// Builds a log with several segments and leader epochs, in which two producers' transactions overlap so that one is open at every
+/// offset.
 fn filled(disk: &MemDisk) -> Log {
     let mut log = create(disk, config());
     append(&mut log, records(2).of(1, 0, 0).transactional());
@@ -34,7 +35,8 @@ fn filled(disk: &MemDisk) -> Log {
     log
 }
 
-/// The disk of a stopped log, a healthy replica of that log, and the context for reopening it.
+/// Fills a log and stops it, cleanly or by a crash. Returns a copy of its disk, the original log to use as a healthy replica, and the
+/// context for opening the copy.
 fn stopped(is_clean: bool) -> (MemDisk, Log, OpenContext) {
     let disk = MemDisk::new();
     let mut log = filled(&disk);
@@ -303,7 +305,8 @@ fn an_accepted_loss_reaches_the_followers_and_commits_no_aborted_transaction() {
     }
 }
 
-/// Producer 1 has one batch in each of the first three segments, and producer 2 has its only batch in the third.
+/// Builds a four-segment log in which idempotent producer 1 has a batch in each of the first three segments, and producer 2 has its only
+/// batch in the third.
 fn with_idempotent_producers(disk: &MemDisk) -> Log {
     let mut log = create(disk, config());
     for sequence in 0..3 {

@@ -1,6 +1,7 @@
 //! Random operations checked against a model: durable records are never lost, recovery yields a prefix, and all lookups are correct.
 //!
-//! `HEADWATER_SEEDS` says how many histories (default 1000); `HEADWATER_SEED` runs a single one.
+//! `HEADWATER_SEEDS` sets the number of random operation sequences to test (default 1000); `HEADWATER_SEED` runs only the sequence with
+//! that seed.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerId};
 use headwater_log::{AppendContext, Disk, Log, LogConfig, MemDisk, OpenContext, Origin, Removal, SyncKind};

@@ -26,7 +26,7 @@ fn config() -> LogConfig {
     LogConfig { index_interval_bytes: 200, ..LogConfig::default() }
 }
 
-/// A disk with a log whose one segment has this format.
+/// Creates an in-memory disk with a one-segment log in the legacy message format `magic`. Also returns the segment's bytes.
 fn disk(magic: i8) -> (MemDisk, Vec<u8>) {
     let (disk, segment) = (MemDisk::new(), fixture(&format!("format-{magic}.log")));
     disk.create_dir(DIR).unwrap();

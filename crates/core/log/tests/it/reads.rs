@@ -1,4 +1,4 @@
-//! Reading: slices, limits, timestamps, aborted transactions.
+//! Tests of log reads: returned file ranges, size limits, timestamp lookups and aborted transactions.
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::names::{FileKind, file_name};

@@ -1,4 +1,4 @@
-//! D11: files that are derived from the batches are rebuilt if they are missing or corrupt.
+//! Tests that indexes and other files derived from the record batches are rebuilt if they are missing or corrupt (failure case D11).
 
 use headwater_base::Offset;
 use headwater_log::disk::{Fault, FaultKind};
@@ -30,7 +30,8 @@ fn rich(disk: &MemDisk) -> Log {
     log
 }
 
-/// The results of every kind of lookup on the log, as text.
+/// Formats the log's records, leader epochs, producer state, aborted transactions and timestamp lookups as text, so that tests can
+/// compare two logs.
 fn answers(log: &Log) -> String {
     let end = log.log_end_offset();
     let mut text = format!("{:?}\n{:?}\n", contents(log), log.epochs());
@@ -106,7 +107,7 @@ fn d11_missing_and_garbage_files_are_built_again() {
         assert!(!victims.is_empty(), "{kind}");
         for (what, damage) in DAMAGES {
             for (how, context) in contexts(recovery_point) {
-                // An index that lost whole entries at its end still looks valid; only a full scan detects the loss.
+                // Test a shortened index only with a full recovery scan: if it lost whole entries at its end, it still looks valid.
                 let shorter = match kind {
                     ".txnindex" => matches!(what, "empty" | "short"),
                     ".timeindex" => what == "short",

@@ -14,7 +14,7 @@ use crate::support::*;
 
 const FIRST_SEGMENT: &str = "t-0/00000000000000000000.log";
 
-/// A batch of three records, as a leader has it.
+/// Builds a batch of three records at offset `base`, with its leader epoch set as in a leader's log.
 fn batch(base: i64, value_len: usize) -> Vec<u8> {
     let mut bytes = records(3).at(NOW + base).long(value_len).bytes();
     patch::set_base_offset(&mut bytes, Offset(base));
@@ -22,7 +22,7 @@ fn batch(base: i64, value_len: usize) -> Vec<u8> {
     bytes
 }
 
-/// A checkpointed log with these batches.
+/// Creates a test log, appends the batches in `all`, and syncs its records and indexes.
 fn log_of(disk: &MemDisk, config: LogConfig, all: &[Vec<u8>]) -> Log {
     let mut log = create(disk, config);
     for bytes in all {

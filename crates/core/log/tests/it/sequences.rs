@@ -1,4 +1,4 @@
-//! R6: sequence numbers, epochs and transactions of producers.
+//! Tests how the log validates producers' sequence numbers, epochs and transactions (failure case R6).
 
 use headwater_base::{Offset, ProducerEpoch, ProducerId};
 use headwater_log::{

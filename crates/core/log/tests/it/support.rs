@@ -67,7 +67,7 @@ impl Spec {
             ..BatchOptions::default()
         });
         for index in 0..self.count {
-            // Random non-zero values, so that recovery cannot mistake them for padding or lost writes.
+            // Fill the record value with random non-zero bytes, so that recovery cannot mistake it for padding or a lost write.
             let mut rng = Rng(self.timestamp as u64 ^ (index as u64) << 32 ^ sequence as u64);
             let value: Vec<u8> = (0..self.value_len).map(|_| 1 + rng.below(255) as u8).collect();
             builder.append(self.timestamp + index as i64, None, Some(&value), &[]);

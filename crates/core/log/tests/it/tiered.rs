@@ -1,4 +1,4 @@
-//! The local part of a tiered log.
+//! Tests of the local segments of a log that uses tiered storage.
 
 use headwater_base::config::remote::Limits;
 use headwater_base::{LeaderEpoch, Offset, ProducerId};

@@ -1,4 +1,4 @@
-//! Long reads do not block appends.
+//! Tests that a long-running read of a log does not block appends to it.
 
 use std::any::Any;
 use std::io::{self, IoSlice};
@@ -20,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Blocks a reader partway through until the test releases it.
 struct Gate {
-    /// Number of reads left before one blocks.
+    /// The number of disk reads left until the test blocks the reading thread.
     left: AtomicU64,
     stopped: SyncSender<()>,
     advance: Mutex<Receiver<()>>,

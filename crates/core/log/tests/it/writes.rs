@@ -119,7 +119,8 @@ fn d4_after_a_failed_sync_nothing_more_becomes_durable() {
     assert_eq!(contents(&log), [(0, 2)]);
 }
 
-/// An unlinked file's data is lost when the process exits, even if it was synced.
+/// A sync must fail if another program has removed or renamed the segment file, because an unlinked file's data is lost when the process
+/// exits, even if it was synced.
 #[test]
 fn a_sync_fails_if_another_program_removed_the_file() {
     let whole = "t-0/00000000000000000000.log";
@@ -480,7 +481,7 @@ fn an_append_succeeds_without_space_to_write_zeros_ahead() {
     assert_eq!(contents(&log).len(), 3);
 }
 
-/// Bytes that the only segment's log file takes beyond its end.
+/// The disk space preallocated beyond the end of the log's only segment file, in bytes.
 fn reserved(disk: &MemDisk, log: &headwater_log::Log) -> u64 {
     let lengths: u64 = disk.list("t-0").unwrap().iter().map(|entry| file_len(disk, &entry.name)).sum();
     assert_eq!(lengths_of_log(disk), log.size_bytes().unwrap(), "the length tells nothing of it");

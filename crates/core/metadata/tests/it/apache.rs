@@ -18,7 +18,8 @@ fn folder() -> PathBuf {
 /// A record with its original bytes.
 type EncodedRecord = (MetadataRecord, Vec<u8>);
 
-/// The data batches of a file: offsets, epoch, time; records.
+/// Reads the non-control batches of a metadata file. Returns each batch's offsets, epoch and append time, with its records in decoded and
+/// encoded form.
 fn read(path: &Path) -> Vec<(Batch, Vec<EncodedRecord>)> {
     let bytes = std::fs::read(path).expect("the fixture can be read");
     let mut read = Vec::new();

@@ -1,4 +1,4 @@
-//! Properties that hold for every sequence of records.
+//! Property tests that replay random sequences of metadata records and check the resulting metadata images.
 
 use headwater_base::{LeaderEpoch, Offset, Uuid};
 use headwater_metadata::loader::Batch;
@@ -124,7 +124,7 @@ fn transactions_are_published_whole_or_not_at_all() {
     let abort = MetadataRecord::from(AbortTransactionRecord { reason: None });
     let mut loader = Loader::new(Image::default());
 
-    // A transaction begins in the middle of a batch: the earlier records are published separately.
+    // Begin a metadata transaction in the middle of a batch. The records before it must be published as a separate image.
     let records = [topic("a", 1), begin.clone(), topic("b", 2)];
     let published = loader.load(batch(0, 3), &records).expect("valid");
     assert_eq!(published.len(), 1);

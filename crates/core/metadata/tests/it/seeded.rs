@@ -1,4 +1,4 @@
-//! Records in random but valid order, from a seed.
+//! Generates reproducible random sequences of valid metadata records for property tests.
 
 use headwater_base::Uuid;
 use headwater_protocol::metadata::MetadataRecord;

@@ -1,4 +1,4 @@
-//! A small change must cost the same in a large image as in a small one.
+//! Tests that applying a small change to a large metadata image costs no more than applying it to a small one.
 
 use std::time::{Duration, Instant};
 

@@ -69,7 +69,7 @@ impl<L: RaftLog> Raft<L> {
             Some(stop_at_ms) if !has_majority && self.requests.is_empty() => {
                 *stop_at_ms = self.now.monotonic_ms
             }
-            // Leave Resigned soon: a removed leader is an observer, gets no BeginQuorumEpoch and must discover its successor.
+            // Leave the Resigned state soon: a removed leader is an observer, gets no BeginQuorumEpoch and must find the new leader.
             None if self.requests.is_empty() => self.schedule_election_within(TURN_MS),
             _ => {}
         }

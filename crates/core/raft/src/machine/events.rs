@@ -1,4 +1,4 @@
-//! The inputs (events) and outputs (actions) of the Raft machine.
+//! The inputs of the Raft state machine, such as requests and clock readings, and its outputs: the I/O that its caller must perform.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ pub struct Now {
     pub monotonic_ms: i64,
     /// Unix time. Used in records and reports, never for decisions.
     pub wall_ms: i64,
-    /// Randomizes election timeouts.
+    /// A random number, supplied by the caller, from which Raft election timeouts are derived.
     pub random: u64,
 }
 
@@ -26,7 +26,7 @@ pub struct Now {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
-/// The machine's id for an outgoing request.
+/// The id that the Raft state machine gives an outgoing request, to match it with its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub(super) u64);
 
@@ -44,24 +44,25 @@ pub enum NoResponse {
 pub enum Event {
     /// The Raft state machine's next timer has expired.
     Time,
-    /// A request from another node. Exactly one action with this ticket follows, now or later.
+    /// A Raft request has arrived from another node. The state machine emits exactly one response for it, now or later, matched by
+    /// `ticket`.
     Request {
-        /// Identifies the request in the action that responds to it.
+        /// An id for this incoming request, which the Raft state machine returns with the response.
         ticket: Ticket,
         /// The listener that received the request. The response gives the leader's endpoint on it.
         listener: Arc<str>,
         request: Request,
     },
-    /// The outcome of an [`Action::Send`].
+    /// The response to an outgoing Raft request ([`Action::Send`]), or the reason why none arrived.
     Response {
         /// The id that the `Send` action gave the outgoing request.
         id: RequestId,
         /// The response, or the reason why there is none.
         response: Result<Response, NoResponse>,
     },
-    /// An [`Action::PersistElectionState`] is done.
+    /// The election state is now durable in `quorum-state`, as [`Action::PersistElectionState`] requested.
     ElectionStatePersisted,
-    /// An [`Action::Sync`] is done.
+    /// Tells the Raft state machine that the log sync that it requested with [`Action::Sync`] has completed.
     Synced,
     /// The last chunk of a snapshot is stored, and the log is empty and starts at the snapshot's end offset.
     SnapshotInstalled(SnapshotHeader),
@@ -69,30 +70,32 @@ pub enum Event {
     Shutdown,
 }
 
-/// Work for the driver, which must execute actions in order.
+/// An I/O operation that the Raft state machine asks its caller to perform, such as syncing the log or sending a message. The caller must
+/// execute them in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     /// Replace `quorum-state` durably and report [`Event::ElectionStatePersisted`], before anything else.
     PersistElectionState(ElectionState),
     /// Flush the log up to its current end, and report [`Event::Synced`]. Other events continue meanwhile.
     Sync,
-    /// Send a request, and report one [`Event::Response`] within the request timeout. It must not wait for another request.
+    /// Send a Raft request to a controller, without queueing it after other requests, and report one [`Event::Response`] within the
+    /// request timeout.
     Send {
         /// Identifies the request in the matching [`Event::Response`].
         id: RequestId,
-        /// The address of a controller.
+        /// The address of the controller to send the Raft request to.
         to: HostPort,
         request: Request,
     },
-    /// Send a response.
+    /// Tells the caller of the Raft state machine to send `response` to the pending request that `ticket` identifies.
     Answer {
-        /// The request to respond to.
+        /// Identifies the pending Raft request to which the response must be sent.
         ticket: Ticket,
         response: Response,
     },
     /// Respond to a Fetch with at least one batch of the current log.
     AnswerWithRecords {
-        /// The request to respond to.
+        /// Identifies the incoming Raft request that this response belongs to.
         ticket: Ticket,
         /// The response without its records.
         response: FetchResponse,
@@ -103,7 +106,7 @@ pub enum Action {
     },
     /// Respond to a FetchSnapshot with a chunk of a snapshot.
     AnswerWithSnapshot {
-        /// The request to respond to.
+        /// Identifies the incoming Raft request that this response belongs to.
         ticket: Ticket,
         /// The FetchSnapshot response, still without the snapshot bytes.
         response: FetchSnapshotResponse,
@@ -122,8 +125,8 @@ pub enum Action {
         /// Whether this chunk completes the file.
         is_last: bool,
     },
-    /// Log a warning for the operator. The machine retries.
+    /// Log this warning for the operator. The Raft state machine retries the failed operation itself.
     Warn(String),
-    /// A fatal error. The machine must not be stepped again.
+    /// Reports a fatal error, after which the caller must pass no more events to the Raft state machine.
     Fail(String),
 }

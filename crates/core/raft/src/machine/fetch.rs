@@ -18,7 +18,7 @@ use crate::log::RaftLog;
 use crate::messages::only;
 use crate::voters::ReplicaKey;
 
-/// The maximum number of waiting fetches. Further ones get an immediate response.
+/// The maximum number of Fetch requests that the Raft leader holds while waiting for new records. Further ones get an immediate response.
 const MOST_PARKED: usize = 10_000;
 /// Caps the request's `MaxWaitMs`.
 const LONGEST_WAIT_MS: i32 = 30_000;

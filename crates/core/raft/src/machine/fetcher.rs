@@ -35,7 +35,7 @@ pub(super) struct Fetcher {
     next_at_ms: i64,
     /// A fetch from the leader failed, so the next goes to another server, which may know a new leader.
     asks_others: bool,
-    /// The round-robin index among the other servers.
+    /// The round-robin counter that selects which server other than the leader gets the next Raft Fetch request.
     turn: usize,
     failures: i64,
     pub download: Option<Download>,
@@ -57,7 +57,7 @@ pub(super) enum FetchFailure {
     Outdated,
     /// The destination is not the leader, or is not running.
     NoLeader,
-    /// No response came.
+    /// The Raft fetch request got no response.
     Lost,
     /// An error that is logged as a warning and retried.
     Wrong(String),
@@ -205,7 +205,7 @@ impl<L: RaftLog> Raft<L> {
         fetcher.next_at_ms += self.config.timeouts.retry_backoff_ms.max(1) * steps;
     }
 
-    /// `Ok` if a response comes from the leader that this replica follows.
+    /// Checks that a fetch response has no error and comes from the leader that this replica follows. If so, restarts the fetch timeout.
     pub(super) fn check_fetched_from(
         &mut self,
         told: &LeaderInfo<'_>,

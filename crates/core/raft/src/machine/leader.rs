@@ -154,7 +154,8 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// Runs the leader's pending work at the end of a step.
+    /// Runs the Raft leader's pending work after each event: advances the high watermark, completes a voter change, responds to waiting
+    /// fetches and announces its leadership if due. Resigns if this node may no longer lead.
     pub(super) fn lead(&mut self) {
         self.advance_high_watermark();
         self.finish_voter_change();

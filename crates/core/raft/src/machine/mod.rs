@@ -108,8 +108,8 @@ pub struct Raft<L> {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Handles one event. All actions from [`Raft::next_action`] must be executed before the next event, unless an action itself
-    /// requires an event.
+    /// Advances the Raft state machine by one event. Before passing the next event, the caller must perform all I/O that
+    /// [`Raft::next_action`] returns, unless that I/O itself requires an event.
     pub fn step(&mut self, now: Now, event: Event) {
         self.now = now;
         let first_action = self.actions.len();
@@ -143,7 +143,8 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// The next action for the driver to execute.
+    /// Dequeues the next operation, such as sending a request or syncing the log, that the caller must perform for the Raft state
+    /// machine.
     pub fn next_action(&mut self) -> Option<Action> {
         self.actions.pop_front()
     }
@@ -235,7 +236,8 @@ impl<L: RaftLog> Raft<L> {
         &self.log
     }
 
-    /// The log, for executing actions and managing snapshots. Only the machine may append and truncate.
+    /// Mutable access to the metadata log, for the caller's syncs, reads and snapshot management. Only the Raft state machine itself may
+    /// append or truncate.
     pub fn log_mut(&mut self) -> &mut L {
         &mut self.log
     }

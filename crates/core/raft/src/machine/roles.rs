@@ -34,7 +34,7 @@ pub enum Role {
     Resigned,
 }
 
-/// A role with its state.
+/// The node's current Raft role, such as follower, candidate or leader, with the state specific to that role.
 #[derive(Debug)]
 pub(super) enum State {
     Unattached,
@@ -89,7 +89,8 @@ impl<L: RaftLog> Raft<L> {
         Endpoint::address_on(&self.leader_endpoints, &self.config.listener)
     }
 
-    /// Changes the role.
+    /// Switches the replica to a new Raft role: restarts the role's timeout, forgets in-flight requests, resets fetching, and ends its
+    /// leadership if it was the leader.
     pub(super) fn enter(&mut self, state: State) {
         let timeout_ms = match state {
             State::Follower(_) => self.config.timeouts.fetch_ms,

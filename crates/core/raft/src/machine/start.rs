@@ -26,9 +26,9 @@ pub enum StartError {
         .voters.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     )]
     NotAVoter {
-        /// This replica.
+        /// The node id and directory id of the local replica, which is not in the voter set.
         local: ReplicaKey,
-        /// The known voters.
+        /// The metadata quorum's known voters, which do not include this replica.
         voters: Vec<ReplicaKey>,
     },
     /// The node does not support the finalized kraft.version.

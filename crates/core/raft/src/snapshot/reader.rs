@@ -47,15 +47,15 @@ pub enum SnapshotErrorKind {
     /// There is data after the footer.
     #[error("there is data after the snapshot footer")]
     BehindFooter,
-    /// The offsets are not contiguous.
+    /// A snapshot batch does not start at the expected offset, directly after the previous batch.
     #[error("expected a batch at offset {expected}, found one at {found}")]
     Offset {
         /// The expected base offset.
         expected: Offset,
-        /// The actual base offset.
+        /// The base offset that the snapshot batch has instead of the expected one.
         found: Offset,
     },
-    /// A record without value.
+    /// A record in the metadata snapshot has a null value, which is invalid.
     #[error("a record without value")]
     NullValue,
 }

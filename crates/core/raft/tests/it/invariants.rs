@@ -30,7 +30,7 @@ use crate::world::Node;
 pub(crate) struct InvariantChecker {
     /// The first invariant that did not hold.
     pub broken: Option<&'static str>,
-    /// Each batch with the epoch in which it was committed.
+    /// The Raft batches committed so far, each with the leader epoch in which it was committed.
     pub committed: Vec<(Entry, LeaderEpoch)>,
     pub old_disks: Vec<(ReplicaKey, MemoryLog)>,
     /// The node and incarnation that led each epoch.

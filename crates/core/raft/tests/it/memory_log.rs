@@ -10,7 +10,7 @@ use headwater_raft::{
 };
 use headwater_records::{BatchView, patch};
 
-/// A batch.
+/// One batch of the in-memory Raft log: its base offset, the log end after it, and its bytes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub base: Offset,
@@ -39,7 +39,7 @@ pub(crate) struct MemoryLog {
 }
 
 impl MemoryLog {
-    /// A log as `storage format` creates it with initial voters.
+    /// Creates an in-memory Raft log whose bootstrap snapshot lists the initial voters, as `storage format` would.
     pub(crate) fn formatted(voters: VoterSet) -> Self {
         let mut log = Self::default();
         log.take_snapshot(SnapshotId::BOOTSTRAP, &Membership { kraft_version: KRaftVersion::V1, voters });

@@ -1,4 +1,4 @@
-//! Former voters that return after the quorum was recovered without them.
+//! Tests in which former voters restart after the metadata quorum was recovered without them.
 
 use headwater_base::{LeaderEpoch, Offset, PlantedBug};
 use headwater_raft::{ElectionState, KRaftVersion, recovery};

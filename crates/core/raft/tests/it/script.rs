@@ -1,6 +1,7 @@
 //! Scripts in `testdata/*.txt`: commands, `----`, and the expected output, which `UPDATE=1` rewrites.
 //!
-//! Commands on one line are separated by `;`. Timeouts are Kafka's; a message takes 1 ms and a sync 2 ms.
+//! Script commands on one line are separated by `;`. The simulated quorum uses Kafka's timeouts; delivering a message takes 1 ms and a
+//! disk sync 2 ms.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Startup from stored state.
+//! Tests of starting a Raft replica from its stored log and election state, including states from which it must refuse to start.
 
 use headwater_base::{LeaderEpoch, PlantedBug};
 use headwater_raft::{Config, ElectionState, KRaftVersion, Now, Raft, StartError, VoterNode, VoterSet};

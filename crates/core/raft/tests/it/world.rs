@@ -59,7 +59,7 @@ impl Node {
     }
 }
 
-/// The sender of a pending request.
+/// Identifies the simulated node and incarnation that sent a pending Raft request, with the request's id.
 #[derive(Clone, Copy)]
 struct Caller {
     node: usize,
@@ -157,7 +157,7 @@ impl World {
         }
     }
 
-    /// The leader of the latest epoch that has one running.
+    /// The index of the running node that is the Raft leader. If several consider themselves the leader, the one with the highest epoch.
     pub(crate) fn leader(&self) -> Option<usize> {
         let running = self.nodes.iter().enumerate().filter_map(|(id, node)| Some((id, node.raft.as_ref()?)));
         running
@@ -214,7 +214,7 @@ impl World {
         self.call(id, |raft, now| raft.upgrade(now, KRaftVersion::V1));
     }
 
-    /// An administrator asks node `id` to add or to remove a voter.
+    /// Sends node `id` an AddRaftVoter request for `voter` if `adds` is set, and otherwise a RemoveRaftVoter request.
     pub(crate) fn change_voter(&mut self, id: usize, voter: usize, adds: bool) {
         let local = &self.nodes[voter].config.local;
         let (voter_id, voter_directory_id) = (local.key.node_id.0, local.key.directory_id);
@@ -331,7 +331,7 @@ impl World {
         if let Err(error) = call(raft, now) {
             self.say(id, || format!("refuses: {error:?}"));
         }
-        // Record the step's commits first: they count even if the node crashes before it sends anything.
+        // Record the node's newly committed records before its actions run: they count even if it crashes before sending anything.
         self.ledger.check_commits(&self.nodes, id);
         while let Some(action) = self.nodes[id].raft.as_mut().and_then(Raft::next_action) {
             if self.happens(self.weather.restarts_at_one_action_in) {

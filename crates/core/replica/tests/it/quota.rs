@@ -1,4 +1,4 @@
-//! The rate at which throttled replicas copy.
+//! Tests the byte rate quota for throttled replication.
 
 use headwater_replica::{CopyRate, Quota};
 

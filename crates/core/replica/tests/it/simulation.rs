@@ -4,7 +4,7 @@ use headwater_base::PlantedBug;
 
 use crate::world::World;
 
-/// Maximum number of seeds per planted bug; far more than any bug needs.
+/// The maximum number of random seeds that the simulation tries in order to detect each injected bug; far more than any bug needs.
 const SEARCH: u64 = 20_000;
 
 #[test]

@@ -222,7 +222,7 @@ impl World {
         self.nodes.insert(id, Node { heard: self.metadata.len() - 1, ..Node::default() });
     }
 
-    /// A node applies up to `versions` metadata versions at once.
+    /// Makes the simulated node `id` catch up on at most `versions` partition metadata updates in one step.
     fn hear(&mut self, id: NodeId, versions: usize) {
         let node = self.nodes.get_mut(&id).expect("a node");
         let before = &self.metadata[node.heard].registration;

@@ -25,7 +25,7 @@ pub(crate) fn incompatibilities(
 
 type Findings = Vec<Rc<Incompatibility>>;
 
-/// Where in the reader's schema a comparison is.
+/// The location in the reader's schema that the compatibility check is comparing: its path and innermost field.
 #[derive(Clone, Copy)]
 struct Place<'a> {
     path: &'a str,

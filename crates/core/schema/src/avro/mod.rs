@@ -24,7 +24,7 @@ pub(crate) use print::{Form, print};
 pub(crate) use tags::walk_entities;
 pub(crate) use validate::{validate, validate_normalized};
 
-/// A position in [`AvroSchema::nodes`].
+/// Identifies a type within an Avro schema by its index in [`AvroSchema::nodes`].
 type NodeId = usize;
 
 #[derive(Debug)]

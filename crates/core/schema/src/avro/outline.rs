@@ -1,4 +1,4 @@
-//! The fields of an Avro schema, and an example.
+//! Lists the fields of an Avro schema, and builds an example record as JSON.
 
 use super::records::needs_name;
 use super::{AvroSchema, Field, NodeId, Primitive, Shape};

@@ -14,7 +14,8 @@ pub enum WireType {
     Fixed32 = 5,
 }
 
-/// A value on the wire: `bits` for a number, `bytes` otherwise. The default is the default value of every type.
+/// An undecoded Protobuf field value: `bits` holds a number, and `bytes` any other value. `Raw::default()` decodes to the default value
+/// of every Protobuf type.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Raw<'a> {
     pub bits: u64,

@@ -122,8 +122,8 @@ impl RecordCodec {
 
     /// Checks that the bytes are exactly one record of the schema.
     ///
-    /// Avro's logical types and JSON Schema's `format` are not checked. Protobuf records may have unknown fields, but
-    /// a known field must have its declared wire type.
+    /// Validation ignores Avro's logical types and JSON Schema's `format`. Protobuf records may have unknown fields, but a known field
+    /// must have its declared wire type.
     pub fn validate(&self, record: &[u8]) -> Result<(), RecordError> {
         let result = match &self.model {
             Model::Avro(schema) => avro::records::validate(schema, record),

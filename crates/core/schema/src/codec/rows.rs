@@ -70,8 +70,8 @@ impl RecordCodec {
     /// Matches the names of columns with fields. `address.city` names a nested field. If no field has exactly the
     /// name, case, spaces, `_` and `-` are ignored. Columns without a name must stay empty.
     ///
-    /// An empty cell is null where that is allowed, and otherwise an absent field, or the empty text of a required
-    /// string. A cell for an array, a map or a record is JSON.
+    /// An empty CSV cell becomes null if the field is nullable, an empty string for a required string field, and otherwise an absent
+    /// field. A cell for an array, map or record field must contain JSON.
     pub fn rows(&self, columns: &[impl AsRef<str>]) -> Result<RowEncoder, RecordError> {
         let (fields, root) = self.root_fields();
         if columns.len() > MAX_COLUMNS {

@@ -52,7 +52,8 @@ pub enum Label {
     Repeated = 3,
 }
 
-/// Type names are as written: a scalar, or a relative or absolute name.
+/// A Protobuf field's type: a single type or a map. Type names are unresolved, as written in the file: a scalar, or a relative or
+/// absolute name.
 #[derive(Clone, Debug, PartialEq)]
 pub enum FieldType {
     Plain(String),
@@ -87,7 +88,7 @@ impl Message {
     }
 }
 
-/// A number, or a range that includes `last`.
+/// A range of Protobuf field or enum numbers from `first` to `last` inclusive, or the single number `first` if `last` is `None`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Range {
     pub first: i32,
@@ -264,7 +265,7 @@ impl OptionValue {
         if let Self::String(text) | Self::Word(text) = self { Some(text) } else { None }
     }
 
-    /// The elements of a list, or the value itself.
+    /// Returns this Protobuf option value's elements if it is a list, and otherwise the value as a one-element slice.
     pub fn items(&self) -> &[Self] {
         if let Self::List(items) = self { items } else { std::slice::from_ref(self) }
     }

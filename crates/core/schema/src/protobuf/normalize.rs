@@ -219,7 +219,7 @@ impl<'a> Normalizer<'a> {
     }
 }
 
-/// Merges the messages among the occurrences of one option; any other value replaces what came before it.
+/// Combines repeated declarations of one Protobuf option: message values are merged, and any other value replaces all earlier ones.
 fn merge(mut occurrences: Vec<ProtoOption>) -> Option<ProtoOption> {
     let messages = occurrences.iter().rev().take_while(|option| is_message(&option.value)).count();
     let merged = (messages > 1).then(|| {

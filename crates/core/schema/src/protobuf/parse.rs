@@ -1,4 +1,4 @@
-//! The syntax of declarations. Numbers and names are not checked against each other, as with Confluent.
+//! Parses the declarations of a `.proto` file. As in Confluent's registry, field numbers and names are not cross-checked.
 
 use std::collections::BTreeSet;
 

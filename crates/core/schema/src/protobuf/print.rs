@@ -48,7 +48,7 @@ impl Printer {
         self.text.push_str(&piece.to_string());
     }
 
-    /// Prints a line break and the items one level deeper, unless there are none.
+    /// Prints a line break followed by the indented `items`. Prints nothing if there are no items.
     fn section<T>(&mut self, items: &[T], print: impl Fn(&mut Self, &T)) {
         if !items.is_empty() {
             self.put('\n');

@@ -82,7 +82,7 @@ impl From<&str> for Value {
     }
 }
 
-/// Members in the order in which they were written, with lookups in logarithmic time.
+/// A JSON object. It keeps its members in their original order, and looks them up by name in logarithmic time.
 #[derive(Clone, Debug, Default, Eq)]
 pub struct Object {
     members: Vec<(String, Value)>,
@@ -152,7 +152,7 @@ impl PartialEq for Object {
     }
 }
 
-/// A repeated name keeps its first position and gets its last value, as in Jackson.
+/// Builds a JSON object from name-value pairs. A repeated name keeps its first position and gets its last value, as in Jackson.
 impl<Name: Into<String>> FromIterator<(Name, Value)> for Object {
     fn from_iter<I: IntoIterator<Item = (Name, Value)>>(members: I) -> Self {
         let mut members: Vec<_> = members.into_iter().map(|(name, value)| (name.into(), value)).collect();
@@ -174,7 +174,7 @@ impl<Name: Into<String>> FromIterator<(Name, Value)> for Object {
     }
 }
 
-/// JSON without white space.
+/// Formats the value as compact JSON, without white space.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -19,7 +19,7 @@ fn parse(text: &Value) -> Option<Schema> {
     register(SchemaType::Avro, text.as_str().expect("a schema is text"), &[]).ok()
 }
 
-/// The codec and the bytes of a row's record, if it has one.
+/// Returns the Avro codec and encoded record of a recorded test case, if the case includes a record.
 pub fn record(row: &Value) -> Option<(RecordCodec, Vec<u8>)> {
     let bytes = from_hex(row["record"].as_str()?);
     let schema = parse(&row["old"]).expect("Java accepts it");

@@ -1,4 +1,4 @@
-//! Every recorded response of Confluent's registry; see `testdata/README.md`.
+//! Checks this crate's results against every response recorded from Confluent Schema Registry; see `testdata/README.md`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Mutated schemas, descriptors and records. `HEADWATER_SEEDS` sets the number of seeds; a failure names its seed.
+//! Fuzz tests with randomly mutated schemas, Protobuf descriptors and records. `HEADWATER_SEEDS` sets the number of seeds; a failure
+//! names its seed.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

@@ -1,4 +1,4 @@
-//! Inline tags.
+//! Tests of adding, listing and removing the tags that are embedded in a schema's records and fields.
 
 use headwater_schema::EntityType::{Field, Record};
 use headwater_schema::SchemaType::{Avro, Json, Protobuf};

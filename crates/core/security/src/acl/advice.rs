@@ -5,7 +5,8 @@ use headwater_base::{Principal, Resource};
 
 use super::Rule;
 
-/// The `kafka-acls` command, without the address of a server: it adds an ACL, or removes the one that denies.
+/// Builds the `kafka-acls` command, without a server address, that resolves a denied operation: it removes the DENY ACL that matched, or
+/// else adds an ALLOW ACL.
 #[must_use]
 pub fn command(
     rule: Rule<'_>,

@@ -23,7 +23,7 @@ impl NameList {
         Self(text.split(',').map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect())
     }
 
-    /// Whether an entry matches the name.
+    /// Whether the list contains `name`, either exactly or through a prefix entry that ends with `*`.
     #[must_use]
     pub fn contains(&self, name: &str) -> bool {
         self.0.iter().any(|entry| entry.strip_suffix('*').map_or(entry == name, |it| name.starts_with(it)))

@@ -37,7 +37,7 @@ pub enum AcknowledgeType {
     Accept = 1,
     Release = 2,
     Reject = 3,
-    /// Extends the acquisition lock without writing share state.
+    /// Extends the record's acquisition lock, without a write to the share coordinator.
     Renew = 4,
 }
 
@@ -111,8 +111,8 @@ pub fn validate_acknowledgements(
 }
 
 impl SharePartition {
-    /// Applies a request's acknowledgements for this partition atomically. If it returns a ticket, the result follows as
-    /// [`Action::Respond`](super::Action::Respond); `None` means that no share state has to be written.
+    /// Applies a request's acknowledgements for this partition atomically. If share state must be written first, returns an id that
+    /// identifies the later [`Action::Respond`](super::Action::Respond) with the result; otherwise returns `None`.
     ///
     /// # Errors
     /// If the member does not hold one of the offsets at or above the start offset.

@@ -43,7 +43,7 @@ pub struct AcquireRequest {
 
 /// The records that one fetch acquires from one in-flight batch.
 struct Selection {
-    /// Offsets, with their delivery count before this delivery.
+    /// The offset ranges to acquire, each with the number of times that its records were delivered before.
     spans: Vec<(Span, i16)>,
     /// Whether the selected records have high delivery counts, and so are delivered without other records.
     throttled: bool,

@@ -25,8 +25,9 @@ pub struct PartitionConfig {
     pub lock_duration_ms: i64,
     /// `share.delivery.count.limit`.
     pub delivery_count_limit: i16,
-    /// `share.partition.max.record.locks`. As in Kafka it limits the distance from the start offset to the end offset. If records
-    /// can wait (back-off, ordering, delivery times), it limits the locks instead.
+    /// `share.partition.max.record.locks`. As in Kafka, it limits the distance from the share partition's start offset to its end offset.
+    /// If redelivery back-off, key ordering or scheduled delivery can hold records back, it limits the number of acquired records
+    /// instead.
     pub max_record_locks: u32,
     /// `share.renew.acknowledge.enable`.
     pub renew_enabled: bool,

@@ -14,7 +14,8 @@ pub struct FetchPosition {
     pub inspect_from: Option<Offset>,
 }
 
-/// A record batch of the log.
+/// What a share partition needs to know about a batch read from the log: its offset range, whether it was aborted, and optionally its
+/// records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogBatch {
     pub base_offset: Offset,

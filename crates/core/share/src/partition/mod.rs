@@ -62,17 +62,19 @@ pub struct PartitionStats {
     pub dead_letters_written: u64,
 }
 
-/// The back-offs that have not ended, from [`SharePartition::backoffs`]. They are not stored.
+/// The redelivery back-offs still running in a share partition, as exported by [`SharePartition::backoffs`]. They exist only in memory,
+/// not in the share state topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Backoffs(Vec<(Span, i64)>);
 
-/// One share group's view of one topic partition, within one leader epoch. After every step the driver drains
-/// [`Self::next_action`], and checks [`Self::next_deadline_ms`] and [`Self::fetch_position`].
+/// The record delivery state of one share group for one topic partition, within one leader epoch. After every change the caller must
+/// perform all work returned by [`Self::next_action`], and check [`Self::next_deadline_ms`] and [`Self::fetch_position`].
 #[derive(Debug)]
 pub struct SharePartition {
     config: PartitionConfig,
     ranges: Ranges,
-    /// Keys and delivery times are known below this offset. Only used if the configuration inspects records.
+    /// The offset below which the share partition has read the records' keys and scheduled delivery times. Used only if the group's
+    /// configuration needs them.
     inspected_end: i64,
     outbox: Outbox,
     expired_locks: u64,
@@ -118,8 +120,8 @@ impl SharePartition {
         partition
     }
 
-    /// The running redelivery back-offs, so that the next [`Self::load`] on this broker need not restart them; `None` if it would start
-    /// none.
+    /// Exports the running redelivery back-offs, so that the next [`Self::load`] on this broker need not restart them. `None` if back-off
+    /// is disabled or no unfinished record has been delivered.
     #[must_use]
     pub fn backoffs(&self) -> Option<Backoffs> {
         let mut ranges = self.ranges.overlapping(self.ranges.start()..self.ranges.end());
@@ -180,7 +182,8 @@ impl SharePartition {
         }
     }
 
-    /// The member's session has closed: its records are available at once, without back-off.
+    /// Releases all records acquired by a member whose share session has closed. They become available immediately, without a redelivery
+    /// back-off.
     pub fn release_member(&mut self, member: &str) {
         let held = self.ranges.by_deadline().filter_map(|(_, span, range)| {
             matches!(&range.phase, Phase::Acquired(lock) if *lock.member == *member).then_some(span)

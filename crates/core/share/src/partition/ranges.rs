@@ -1,4 +1,4 @@
-//! The state of every offset from the start offset to the end offset, as a map of ranges with its indexes.
+//! Tracks the delivery state of every offset between a share partition's start and end offsets, stored as indexed offset ranges.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -96,7 +96,7 @@ impl Ranges {
         self.start
     }
 
-    /// The first offset that has not been read from the log.
+    /// The share partition's end offset: the first offset that it has not yet read from the log.
     pub(super) fn end(&self) -> i64 {
         self.end
     }
@@ -109,7 +109,7 @@ impl Ranges {
         self.end - self.start - self.counts.finished
     }
 
-    /// The ranges that overlap `span`, each with the part that does.
+    /// Iterates over the offset ranges that overlap `span`, yielding each range with its intersection with `span`.
     pub(super) fn overlapping(&self, span: Span) -> impl Iterator<Item = (Span, &OffsetRange)> {
         let from = self.ranges.range(..=span.start).next_back().map_or(span.start, |(first, _)| *first);
         self.ranges
@@ -226,7 +226,8 @@ impl Ranges {
         }
     }
 
-    /// If the range at `first` is finished: joins it with finished neighbours, and moves the start offset past it if it is the first.
+    /// If the records in the offset range at `first` need no further delivery, merges that range with adjacent finished ranges. If the
+    /// result begins at the share partition's start offset, advances the start offset past it.
     fn normalize(&mut self, mut first: i64) {
         let is_finished = |range: &OffsetRange| range.phase == Phase::Finished;
         if !is_finished(&self.ranges[&first]) {
@@ -295,7 +296,7 @@ impl Ranges {
         self.ranges.insert(first, range);
     }
 
-    /// Removes an offset range, but keeps its position in the delivery order of its key.
+    /// Removes and returns the offset range that starts at `first`. The range keeps its position in the delivery order of its record key.
     fn remove(&mut self, first: i64) -> OffsetRange {
         let range = self.ranges.remove(&first).expect("a range starts here");
         match range.phase {

@@ -1,4 +1,5 @@
-//! The writes of a share partition: dead letters first, then its state.
+//! Persists a share partition's delivery state changes. Dead-letter records are produced first, and the new state is then written to the
+//! share coordinator.
 //!
 //! One state write is in flight at a time, and all changes that arrive meanwhile share the next one. So writes cannot overtake each
 //! other, the stored count of finished records is exact, and many consumers cost few records in `__share_group_state`.
@@ -15,18 +16,18 @@ use crate::stored::{MergedBatches, StateBatch, StateWrite, delivery_state};
 /// The delay before a failed write that no request waits for is repeated.
 const RETRY_DELAY_MS: i64 = 1_000;
 
-/// Identifies an acknowledgement that waits for its write.
+/// Identifies a share acknowledgement whose response must wait until the share state has been written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AckTicket(u64);
 
-/// The I/O that the broker performs for a share partition.
+/// An I/O operation that a share partition asks the broker to perform: write share state, produce dead letters, or send a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Send WriteShareGroupState, then call [`SharePartition::write_completed`].
     WriteState(StateWrite),
     /// Produce a dead letter for each offset with `acks=all`, then call [`SharePartition::dead_letters_completed`].
     WriteDeadLetters(Vec<DeadLetter>),
-    /// The result of an acknowledgement.
+    /// Send this result to the request that waits for its acknowledgements to complete.
     Respond(AckTicket, Result<(), ErrorCode>),
 }
 
@@ -191,8 +192,9 @@ impl SharePartition {
         Some(Action::WriteDeadLetters(letters))
     }
 
-    /// The result of [`Action::WriteDeadLetters`]. After a failure the records wait, neither available nor archived, and the write is
-    /// repeated. Their acknowledgements succeed meanwhile; a new leader would deliver these records again.
+    /// Handles the result of a write to the dead-letter topic ([`Action::WriteDeadLetters`]). On success the records are archived. On
+    /// failure they are neither available nor archived while the write is retried; their acknowledgements succeed meanwhile, but a new
+    /// leader would deliver them again.
     pub fn dead_letters_completed(&mut self, now: Now, written: bool) {
         let mut transitions = self.outbox.dead_letters.in_flight.take().expect("dead letters are in flight");
         if written {

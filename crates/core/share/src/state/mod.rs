@@ -1,4 +1,4 @@
-//! The share coordinator: the stored state of share partitions, as a replicated machine of `__share_group_state`.
+//! The share coordinator: a state machine that stores the state of share partitions in the topic `__share_group_state`.
 //!
 //! The topic is not compacted. Each share partition has a snapshot and the updates after it. The coordinator deletes the log up to the
 //! oldest snapshot that is still needed, and rewrites the snapshots of idle share partitions so that they do not pin the log.
@@ -66,11 +66,11 @@ struct Entry {
     fencing_leader_epoch: LeaderEpoch,
 }
 
-/// The share partitions of one partition of `__share_group_state` (`ShareCoordinatorShard`).
+/// The share coordinator's state for all share partitions stored in one partition of `__share_group_state` (`ShareCoordinatorShard`).
 #[derive(Debug, Default)]
 pub struct Shard {
     entries: BTreeMap<SharePartitionKey, Entry>,
-    /// The offset of the last record.
+    /// The offset of the last record applied from this `__share_group_state` partition.
     last_offset: Option<Offset>,
     timers: BTreeMap<Timer, i64>,
 }

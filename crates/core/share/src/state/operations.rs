@@ -61,7 +61,7 @@ pub struct ReadStateSummary {
     pub key: SharePartitionKey,
 }
 
-/// The result of [`ReadState`].
+/// A share partition's stored state epoch, start offset and record state batches, as returned by [`ReadState`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredState {
     pub state_epoch: i32,
@@ -94,7 +94,7 @@ operations! {
         |shard, context, ticket, it| decision(ticket, &it.key, shard.summary(context, &it.key));
 }
 
-/// An operation's result, and the record that it writes.
+/// The outcome of a share coordinator operation: its result and the state record to write, if any, or an error.
 type Decided<A> = Result<(A, Option<Change>), ShareError>;
 
 fn decision<A: Send + 'static>(

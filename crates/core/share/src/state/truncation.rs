@@ -1,4 +1,4 @@
-//! Stored state that covers offsets which the log has lost, as after an unclean election.
+//! Handles stored share partition state that refers to offsets which were truncated from the log, as after an unclean leader election.
 //!
 //! After a log truncation the leader reuses the lost offsets for new records, which the stored share state would mark as finished. State
 //! written in a leader epoch is therefore valid only up to that epoch's end offset in the current log (KIP-320).

@@ -1,5 +1,5 @@
-//! A share partition with its log and its coordinator, driven by scripts and by seeds. `UPDATE=1 cargo test -p headwater-share`
-//! rewrites what the scripts expect.
+//! Scripted and randomized tests of a share partition with a simulated log and share coordinator. `UPDATE=1 cargo test -p
+//! headwater-share` rewrites the scripts' expected output.
 #![allow(clippy::unwrap_used)]
 
 mod coordinator;

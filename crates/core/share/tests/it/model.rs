@@ -32,7 +32,7 @@ struct Model {
     delivered: BTreeSet<i64>,
     write: Option<StateWrite>,
     letters: Option<Vec<DeadLetter>>,
-    /// A write that timed out, with its leader epoch.
+    /// A share state write that timed out but may still arrive, with the leader epoch in which it was sent.
     late_write: Option<(i32, StateWrite)>,
     stale_position: Option<FetchPosition>,
 }

@@ -83,7 +83,7 @@ impl World {
         self.log_end - summary.start_offset.0 - i64::from(summary.delivery_complete_count)
     }
 
-    /// Another broker becomes the leader.
+    /// Simulates a leader change: bumps the leader epoch, and reloads the share partition from the share coordinator's state.
     pub fn fail_over(&mut self) {
         self.leader_epoch += 1;
         let state = self.coordinator.read("g", self.leader_epoch).unwrap();

@@ -69,7 +69,7 @@ pub struct Call<'a> {
 }
 
 impl Function {
-    /// A function whose result is NULL if any argument is.
+    /// Defines a built-in SQL function that returns NULL if any argument is NULL.
     pub const fn new(
         name: &'static str,
         signatures: &'static [&'static str],

@@ -66,7 +66,7 @@ impl<'a> Analyzer<'a> {
         Ok(typed)
     }
 
-    /// The expression of WHERE, HAVING or ON.
+    /// Analyzes the condition of a WHERE, HAVING or ON clause, and checks that its type is BOOLEAN.
     pub fn condition(&mut self, expr: &ast::Expr, clause: &str) -> Result<Expr> {
         boolean(self.expr(expr)?, clause).map_err(|message| Error::at(expr.position, message))
     }

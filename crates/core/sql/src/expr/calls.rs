@@ -71,7 +71,7 @@ impl Analyzer<'_> {
                 result_type(&Call { types: &types, constants: &constants, result: &result, host: self.host })
                     .map_err(failed)?;
         }
-        // Preparing the function during analysis finds an invalid pattern or limit before the query starts.
+        // Prepare the function now and discard the result, to report an invalid pattern or limit before the query starts.
         let call = Call { types: &types, constants: &constants, result: &result, host: self.host };
         match function.body {
             Body::Prepared(prepare) => drop(prepare(&call).map_err(failed)?),
@@ -121,7 +121,7 @@ impl Analyzer<'_> {
         Ok(Expr::new(Op::Call(function.name.to_owned()), ty, [vec![collection], rest].concat()))
     }
 
-    /// The body of a lambda whose parameters have these types.
+    /// Resolves and type-checks the body of a SQL lambda expression whose parameters have the given types.
     fn lambda(&mut self, lambda: &ast::Expr, types: &[Type]) -> Result<Expr> {
         let names = match &lambda.kind {
             ExprKind::Lambda(names) if names.len() == types.len() => names,

@@ -1,4 +1,4 @@
-//! The operators on values of equal types.
+//! Evaluates SQL operators, such as arithmetic, on operands that have the same type.
 
 use bigdecimal::num_bigint::BigInt;
 use bigdecimal::{BigDecimal, Zero};

@@ -24,11 +24,11 @@ pub(crate) fn is_pseudo_column(name: &str) -> bool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     Key,
-    /// A column of the value, or a header.
+    /// The column comes from the record's value or from its headers.
     Value,
     /// A pseudo column with the record's timestamp, partition or offset.
     Record,
-    /// A bound of a source's window.
+    /// The column is the window start or end time of a windowed input stream or table.
     Window,
     /// A synthetic key column, for a join whose result key is not a column of either side.
     JoinKey,

@@ -23,7 +23,7 @@ use crate::value::{JavaDouble, Outcome, Row, Value};
 pub enum JsonStyle {
     /// The JSON style of Kafka records, in which dates and times are written as numbers.
     Record,
-    /// Dates and times are strings, as in query results.
+    /// Dates and times are written as JSON strings, as in query results.
     Result,
 }
 
@@ -45,7 +45,7 @@ pub(crate) fn read<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Res
     })
 }
 
-/// How closely a value has to match its type.
+/// How strictly JSON values are checked against the SQL column types, which are either declared or inferred from sample records.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
     Declared,

@@ -76,7 +76,7 @@ fn items<'a>(object: &'a JsonValue, name: &str) -> &'a [JsonValue] {
     member(object, name).as_array().unwrap_or_default()
 }
 
-/// An integer member, which may be written as a string.
+/// Reads the member `name` of a JSON object as an integer, which may also be written as a string.
 fn number(object: &JsonValue, name: &str) -> Option<u32> {
     member(object, name).as_integer().or_else(|| text(object, name).parse().ok())
 }

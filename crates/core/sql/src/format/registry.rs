@@ -1,4 +1,4 @@
-//! Schemas of the registry: compiled for records, turned into types, and derived from types.
+//! Compiles registry schemas for reading and writing SQL rows, converts them to SQL types, and derives schemas from SQL types.
 
 use headwater_schema::{JsonValue, RecordCodec, Schema, SchemaType};
 use headwater_topology::Part;

@@ -1,4 +1,4 @@
-//! Words, names and literals from the tokens of a `sqlparser` parser, and the errors about them.
+//! Helpers that parse keywords, identifiers and literals from a `sqlparser` token stream, and build the syntax errors for them.
 
 use sqlparser::parser::{Parser, ParserError};
 use sqlparser::tokenizer::{Span, Token};
@@ -18,7 +18,7 @@ const RESERVED: &[&str] = &[
     "TRUE", "WHEN", "WHERE", "WINDOW", "WITH", "WITHIN",
 ];
 
-/// How `sqlparser` appends a position to a message.
+/// The separator between the text and the position in `sqlparser`'s error messages.
 const AT_LINE: &str = " at Line: ";
 
 pub(super) struct Cursor<'p, 'd> {

@@ -1,4 +1,4 @@
-//! Scripts: their statements and their variables.
+//! Splits a SQL script into statements, and substitutes `${name}` variables.
 
 use std::collections::BTreeMap;
 

@@ -112,8 +112,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Infers the key or value columns if none are declared, and sets their wrapping. Returns the schema to register if the subject has
-    /// none.
+    /// Completes the key or value definition of a new stream or table: infers the columns if none are declared, and decides whether a
+    /// single column is serialized unwrapped. Returns the schema to register if the subject has none.
     fn complete(
         &self,
         source: &mut Source,

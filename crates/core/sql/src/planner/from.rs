@@ -35,7 +35,7 @@ pub(super) struct Flow {
     pub subqueries: Vec<Option<Vec<Select>>>,
 }
 
-/// One column of the key.
+/// One key column of the stream or table being planned, described by the expressions that are equal to it.
 #[derive(Clone)]
 pub(super) struct KeyColumn {
     /// The expressions that equal this key column in every row.
@@ -217,7 +217,7 @@ impl JoinPredicates {
 }
 
 impl Planner<'_> {
-    /// The rows of one relation, which start at `offset` in the joined row.
+    /// Plans the reading of one source or subquery in the FROM clause. Its columns start at index `offset` in the joined row.
     fn flow(&self, query: &Query, relation: &Relation, offset: usize, mode: Mode) -> Result<Flow> {
         let alias = &relation.alias.as_ref().unwrap_or(&relation.name).text;
         let Some(queries) = &relation.subquery else {

@@ -1,4 +1,5 @@
-//! From statements to commands and plans. Planning reads the catalog, the topics and the registry, and changes none of them.
+//! Turns parsed SQL statements into catalog changes and query plans. Planning reads the catalog, the topics and the Schema Registry, and
+//! changes none of them.
 
 mod bounds;
 mod create;
@@ -48,23 +49,24 @@ pub struct Planner<'a> {
 #[derive(Debug)]
 pub enum Planned {
     Command(Box<Prepared>),
-    /// IF EXISTS or IF NOT EXISTS leaves nothing to do, for this reason.
+    /// The statement is a no-op because of its IF EXISTS or IF NOT EXISTS clause. Holds the message for the user.
     Nothing(String),
     Insert(Box<Insert>),
     Select(Box<Select>),
 }
 
-/// A catalog command, with the topic changes, schemas and permissions that it needs.
+/// A planned change to the SQL catalog, with the topic to create or delete, the schemas to register, and the topic permissions that it
+/// requires.
 #[derive(Debug)]
 pub struct Prepared {
     pub command: Command,
-    /// The message for the user once the command has been applied.
+    /// The success message that the user gets once the statement has been applied to the SQL catalog.
     pub message: String,
-    /// The topic to create before the command is applied.
+    /// The Kafka topic to create, if any, before the statement's change is applied to the SQL catalog.
     pub create_topic: Option<NewTopic>,
-    /// The subjects and schemas to register before the command is applied.
+    /// The subjects and schemas to register in the schema registry before the statement is applied to the SQL catalog.
     pub schemas: Vec<(String, Schema)>,
-    /// The topic to delete after the command is applied.
+    /// The topic to delete once a `DROP … DELETE TOPIC` statement has been applied to the SQL catalog.
     pub delete_topic: Option<String>,
     /// The topics that the user must be allowed to read.
     pub reads: Vec<String>,
@@ -81,7 +83,7 @@ pub struct NewTopic {
     pub configs: Vec<(String, String)>,
 }
 
-/// The row of an INSERT … VALUES.
+/// A planned INSERT … VALUES: the target stream or table, and the row to write.
 #[derive(Clone, Debug)]
 pub struct Insert {
     pub source: Source,

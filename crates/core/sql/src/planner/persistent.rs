@@ -17,7 +17,8 @@ impl Planner<'_> {
         Ok(Options { watermarks: true, partitions: topic.map(|it| it.partitions), ..Options::default() })
     }
 
-    /// Plans a new persistent query so that it relies on a source's partitioning only if its keys were partitioned with murmur2.
+    /// Plans a new persistent query. A source whose partitioning the query would rely on is repartitioned, unless its keys were
+    /// partitioned with Kafka's default murmur2 hash.
     pub(super) fn shape_persistent(&self, query: &Query) -> Result<(QueryBody, Options)> {
         let mut examined = BTreeSet::new();
         let mut unhashed_topics = BTreeSet::new();

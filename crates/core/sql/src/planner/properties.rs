@@ -1,4 +1,4 @@
-//! The WITH clause.
+//! Reads and validates the properties in a CREATE statement's WITH clause, such as KAFKA_TOPIC and VALUE_FORMAT.
 
 use std::str::FromStr;
 

@@ -1,4 +1,4 @@
-//! The steps of a SELECT after its FROM, for all three kinds of queries.
+//! Plans the parts of a SELECT that apply to the result of its FROM clause, for persistent, push and history (bounded) queries.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,7 @@ use crate::types::Type;
 pub(super) enum Mode {
     Persistent,
     Push,
-    /// A query that ends at the end of its input, including a pull query.
+    /// A bounded query, such as a pull query, which finishes when it has read its input to the end.
     History,
 }
 
@@ -37,7 +37,7 @@ pub(super) struct QueryBody {
 /// The provisional column position for the bounds of a query's own window, until the aggregation assigns the real positions.
 const QUERY_WINDOW: usize = usize::MAX - 1;
 
-/// WINDOWSTART at a position in the row, and WINDOWEND after it.
+/// Defines the columns WINDOWSTART and WINDOWEND, at the row positions `index` and `index + 1`.
 fn window_bounds(index: usize, origin: Origin) -> [Entry; 2] {
     [(WINDOWSTART, index), (WINDOWEND, index + 1)].map(|(name, index)| Entry {
         source: String::new(),

@@ -1,4 +1,4 @@
-//! CREATE STREAM and CREATE TABLE … AS SELECT.
+//! Plans CREATE STREAM … AS SELECT and CREATE TABLE … AS SELECT, whose queries write their results to a new stream or table.
 
 use headwater_schema::Schema;
 use headwater_topology::Part;

@@ -13,7 +13,7 @@ use crate::types::{Field, Type};
 /// The name of the stream on the processing log, unless the catalog has a stream of this name.
 pub const PROCESSING_LOG: &str = "KSQL_PROCESSING_LOG";
 
-/// The stream [`PROCESSING_LOG`].
+/// Defines the built-in SQL stream [`PROCESSING_LOG`], which reads the queries' record processing errors from `topic`.
 pub fn processing_log_source(topic: &str) -> Source {
     let details = Type::Struct(["ERRORMESSAGE", "TOPIC"].map(|name| Field::new(name, Type::String)).into());
     let kinds = ["DESERIALIZATIONERROR", "RECORDPROCESSINGERROR", "PRODUCTIONERROR", "SERIALIZATIONERROR"];

@@ -1,4 +1,4 @@
-//! Columns from a schema, or from a sample of records.
+//! Infers a topic's SQL columns from a schema, or from a sample of its records.
 
 use std::sync::Arc;
 

@@ -187,7 +187,7 @@ impl RowReader {
     }
 }
 
-/// The header that has a record's schema id, if it is not in front of the bytes.
+/// The value of the record header that carries the schema id of the key or value, as an alternative to a payload prefix.
 pub(super) fn id_header(field: topology::Field<'_>) -> Option<&[u8]> {
     let name = if field.part == Part::Key { KEY_ID_HEADER } else { VALUE_ID_HEADER };
     field.headers.iter().rfind(|(known, _)| known == name)?.1.as_deref()

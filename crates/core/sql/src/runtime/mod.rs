@@ -24,7 +24,7 @@ pub use history::{Decoded, InputDecoder};
 pub use sink::{TableStore, WriteLimits};
 pub use topology::Built;
 
-/// A row of a result.
+/// One output row of a SQL query: its column values, and whether it deletes its key from a table.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResultRow {
     pub values: Row,
@@ -32,7 +32,8 @@ pub struct ResultRow {
     pub tombstone: bool,
 }
 
-/// The caller's next action for a history query. It then takes the result rows and calls [`Run::advance`] again.
+/// Tells the caller of a history query whether to feed it an input's records, continue, or stop. The caller then takes the result rows
+/// and, unless the query has ended, calls [`Run::advance`] again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
     /// The caller must feed the records of this index in [`Select::inputs`]. A query with a LIMIT can request a table's records twice.
@@ -97,7 +98,7 @@ impl Run {
         }
     }
 
-    /// Starts a history query, or continues it after the last record of an input.
+    /// Starts a history (bounded) query, or continues it once its current input has ended, and returns what the caller must do next.
     pub fn advance(&mut self) -> Result<Next> {
         match &mut self.engine {
             Engine::Push(_) => Ok(Next::End),
@@ -133,7 +134,8 @@ impl Run {
         rows
     }
 
-    /// Whether further records of the input would change nothing. Rows may still wait for [`Run::take_rows`].
+    /// Whether the query needs no more input, for example because it has reached its LIMIT. Result rows may still wait for
+    /// [`Run::take_rows`].
     pub fn is_done(&self) -> bool {
         self.ready() as u64 >= self.remaining
             || matches!(&self.engine, Engine::History(history) if history.has_enough())

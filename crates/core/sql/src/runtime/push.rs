@@ -1,4 +1,4 @@
-//! A push query: the topology of its plan in memory, with one task for all partitions.
+//! Runs a push query as an in-memory stream topology, in which a task processes all input partitions instead of one.
 
 use std::borrow::Cow;
 use std::collections::VecDeque;

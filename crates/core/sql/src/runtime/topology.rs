@@ -1,6 +1,7 @@
 //! Builds the topology of a continuous query. Its values are [`Row`]s, and its keys are rows or windowed rows.
 //!
-//! Stores and internal topics are numbered in the order of their steps, so the same plan always finds its state again.
+//! State stores and internal topics are numbered in the order of the query plan's steps, so a topology rebuilt from the same plan finds
+//! its existing state.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};

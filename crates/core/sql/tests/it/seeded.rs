@@ -193,7 +193,8 @@ fn a_type_cannot_double_without_bound() {
     assert_eq!(refused, Some(13));
 }
 
-/// Continuous and history queries share the plan, but implement grouping, windows and joins separately.
+/// A one-time query over stored records (a history query) must return the same rows as the final state of the equivalent continuous
+/// query. They share the query plan, but implement grouping, windows and joins separately.
 #[test]
 fn a_history_query_equals_the_final_state_of_the_continuous_one() {
     for seed in seeds(30) {

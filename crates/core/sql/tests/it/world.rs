@@ -1,4 +1,4 @@
-//! A cluster in memory: topics, a registry, and the persistent queries on test drivers.
+//! An in-memory cluster for SQL tests: topics, a mock schema registry, and persistent queries that run in topology test drivers.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;

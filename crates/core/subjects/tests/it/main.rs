@@ -7,7 +7,7 @@ mod seeded;
 
 use headwater_subjects::{Decision, Error, Record, Registry, SchemaRequest};
 
-/// A registry with the log that it has written.
+/// A schema registry's state, and the `_schemas` records that it has written.
 #[derive(Default)]
 struct Logged {
     state: Registry,
@@ -39,7 +39,7 @@ impl Logged {
     }
 }
 
-/// An Avro record with one optional field. Any two are compatible.
+/// Builds a request to register an Avro record schema with one field that has a default. Any two such schemas are compatible.
 fn request(field: &str) -> SchemaRequest {
     let schema =
         format!(r#"{{"type":"record","name":"R","fields":[{{"name":"{field}","type":"int","default":0}}]}}"#);

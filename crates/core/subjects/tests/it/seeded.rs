@@ -1,4 +1,4 @@
-//! Random operations, with compaction and a restart at any point.
+//! Randomized tests of schema registry operations, in which the schemas topic may be compacted and the registry restarted at any point.
 
 use std::collections::BTreeMap;
 

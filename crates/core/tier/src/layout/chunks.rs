@@ -8,7 +8,7 @@ use headwater_records::{Codec, Scratch, decompress, decompress_into};
 
 use super::LayoutError;
 
-/// Enough for the largest segment in chunks of 1 KiB.
+/// The maximum number of chunks in a remote segment: enough for the largest segment at 1 KiB per chunk.
 const MAX_CHUNKS: u64 = 1 << 21;
 
 #[derive(Clone, Debug)]

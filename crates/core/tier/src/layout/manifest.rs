@@ -13,7 +13,8 @@ use crate::segment::RemoteSegment;
 
 /// The unit in which the plugin downloads and caches a segment that Headwater wrote; the size that Aiven recommends.
 const CHUNK_BYTES: u64 = 4 << 20;
-/// The indexes in the order of their object. Only the last is optional.
+/// The names of a remote segment's indexes, in the order in which they are stored in its index object. Only the transaction index is
+/// optional.
 const INDEX_NAMES: [&str; 5] = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"];
 
 /// The objects that accompany a segment's log object.
@@ -23,7 +24,8 @@ pub struct EncodedObjects {
     pub manifest: Vec<u8>,
 }
 
-/// Encodes the objects of an uncompressed segment, with the fields in the plugin's order.
+/// Encodes the index object and the JSON manifest of an uncompressed remote segment, with the fields in the order that Aiven's tiered
+/// storage plugin uses.
 #[must_use]
 pub fn encode_objects(segment: &RemoteSegment, indexes: &SegmentIndexes) -> EncodedObjects {
     let SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions } = indexes;
@@ -75,7 +77,7 @@ pub struct Manifest {
     indexes: [Range<u64>; 5],
 }
 
-/// A size or position, which is a Java `int`.
+/// Reads the manifest field `name` as a byte size or position, which must fit in a Java `int`.
 fn size(object: &Value, name: &'static str) -> Result<u64, LayoutError> {
     object[name].as_u64().filter(|size| i32::try_from(*size).is_ok()).ok_or(LayoutError::Field(name))
 }
@@ -109,7 +111,7 @@ impl Manifest {
             let place = json["segmentIndexes"].get(name).ok_or(LayoutError::Field(name))?;
             let start = end;
             if name != "transaction" || !place.is_null() {
-                // No checksum covers the manifest, and a wrong position could hide aborted transactions.
+                // Require contiguous indexes: the manifest has no checksum, and a wrong position could hide aborted transactions.
                 if size(place, "position")? != start {
                     return Err(LayoutError::Field("position"));
                 }
@@ -126,7 +128,8 @@ impl Manifest {
         self.indexes[4].end
     }
 
-    /// Splits the indexes object.
+    /// Splits a remote segment's combined indexes object into its offset, time and transaction indexes, producer snapshot and leader
+    /// epochs.
     ///
     /// # Errors
     /// The object has the wrong size.
@@ -151,7 +154,8 @@ impl Manifest {
         }
     }
 
-    /// Converts the bytes of [`Manifest::stored_range`] to those of `range`.
+    /// Extracts the segment's byte `range` from the object bytes downloaded for [`Manifest::stored_range`], decompressing them if
+    /// necessary.
     ///
     /// # Errors
     /// The range is not within the segment, or the bytes are incomplete or cannot be decompressed.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::*;
 
-/// A manifest in the plugin's serialization.
+/// A remote segment's manifest, as Aiven's tiered storage plugin serializes it.
 const MANIFEST: &str = concat!(
     r#"{"version":"1","chunkIndex":{"type":"fixed","originalChunkSize":4194304,"originalFileSize":8388608,"#,
     r#""transformedChunkSize":4194304,"finalTransformedChunkSize":4194304},"segmentIndexes":{"#,
@@ -19,7 +19,7 @@ const MANIFEST: &str = concat!(
     r#""endOffset":1000,"maxTimestampMs":5,"brokerId":2,"eventTimestampMs":6,"segmentLeaderEpochs":{"9":7,"10":200}}}"#,
 );
 
-/// The manifest and the log object of a compressed segment.
+/// Compresses a test segment in zstd chunks, and returns its remote storage manifest and log object.
 fn compressed(segment: &[u8], chunk_bytes: usize, width: usize) -> (Vec<u8>, Vec<u8>) {
     let zstd = Compression::of(Codec::Zstd);
     let frames: Vec<_> = segment.chunks(chunk_bytes).map(|chunk| zstd.compress(chunk)).collect();

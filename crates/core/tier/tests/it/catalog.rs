@@ -1,4 +1,4 @@
-//! Replay of the metadata topic.
+//! Tests rebuilding the list of remote segments by replaying the remote log metadata topic.
 
 use headwater_base::Offset;
 use headwater_records::{BatchBuilder, BatchOptions};

@@ -1,4 +1,4 @@
-//! What is copied, expired and deleted.
+//! Tests the rules for when tiered storage copies, expires and deletes segments.
 
 use headwater_base::config::remote::Limits;
 use headwater_base::{LeaderEpoch, Offset};
@@ -45,7 +45,7 @@ fn retention_counts_both_tiers_without_duplicates_and_failed_copies() {
     let mut catalog = catalog_of(&[first, second, third, segment(4, 10..20, &[(0, 10)])]);
     catalog.apply(&copy_started(&segment(5, 30..40, &[(0, 30)])));
     let log = remote_log(&catalog);
-    // The remote segments have 100 bytes each and are 4, 3 and 2 seconds old. The third is also on disk, followed by 50 bytes.
+    // Setup: three 100-byte remote segments, aged 4, 3 and 2 s. The local log has the third, plus 50 bytes not yet uploaded.
     let start = |ms, bytes| start_after_retention(&log, offsets(0..20), 50, Limits { ms, bytes }, 5000).0;
     assert_eq!([-1, 251, 250, 151, 150, 0].map(|bytes| start(-1, bytes)), [0, 0, 10, 10, 20, 20]);
     assert_eq!([4000, 3999, 2999, 0].map(|ms| start(ms, -1)), [0, 10, 20, 20]);

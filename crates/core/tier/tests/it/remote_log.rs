@@ -40,7 +40,7 @@ fn only_the_common_prefix_of_a_diverged_segment_is_read() {
     assert_eq!(of(&[(0, 0), (1, 8)]), [(1, 0..10), (2, 10..20)]);
 }
 
-/// The epoch entries of a range of a log that is given as the leader epoch of each offset.
+/// Returns the (leader epoch, start offset) entries for an offset range. `log[offset]` is the leader epoch of the record at that offset.
 fn entries(log: &[i32], range: Range<usize>) -> Vec<(i32, i64)> {
     let mut entries: Vec<_> = range.map(|offset| (log[offset], offset as i64)).collect();
     entries.dedup_by_key(|entry| entry.0);
@@ -51,7 +51,7 @@ fn entries(log: &[i32], range: Range<usize>) -> Vec<(i32, i64)> {
 fn after_unclean_elections_an_offset_is_readable_exactly_if_a_segment_has_its_record() {
     for seed in seeds(200) {
         let mut random = Random::new(seed);
-        // Each leader continues a prefix of any earlier leader's log, and uploads one range. The segment id is the index of its log.
+        // Each new leader extends a prefix of a random earlier leader's log and uploads one segment, whose id is that log's index.
         let (mut logs, mut uploads) = (vec![vec![0_i32; 10]], Vec::new());
         for epoch in 1..8 {
             let mut log = random.pick(&logs).clone();

@@ -1,4 +1,4 @@
-//! Reads of an exported segment through its windows.
+//! Tests offset and timestamp lookups in a tiered segment that is read in byte ranges (windows).
 
 use std::sync::Arc;
 

@@ -9,7 +9,8 @@ use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Headers, Origin, Value};
 use crate::store::StoreSpec;
 
-/// Written instead of the old value's length if the old value equals the prior value.
+/// A marker in a serialized buffered update: it replaces the `old` value's length if that value equals the `prior` value, so the bytes
+/// are stored once.
 const SAME_AS_PRIOR: [u8; 4] = (-2_i32).to_be_bytes();
 
 pub(crate) struct Buffered {

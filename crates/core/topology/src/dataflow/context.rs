@@ -72,7 +72,7 @@ pub(crate) struct TaskState {
     /// The state of each operator, indexed by [`NodeId`].
     pub nodes: Vec<NodeState>,
     pub stores: Vec<State>,
-    /// The index in `stores` by [`StoreId`].
+    /// Maps each topology-wide [`StoreId`] to that store's index in this task's `stores`.
     pub store_indexes: Vec<usize>,
     pub output: Output,
     pub schedules: Schedules,
@@ -262,7 +262,8 @@ impl Context<'_> {
 
     /// Writes a table update to its store and forwards it, unless it will be emitted later by a cache flush or when its window closes.
     ///
-    /// If `window` is given, the record's key does not include the window.
+    /// For a windowed table, pass the window in `window` and not in the record's key. It is added to the key when the update is
+    /// forwarded.
     pub fn update(
         &mut self,
         table: &Node,

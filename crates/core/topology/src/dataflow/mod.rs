@@ -28,7 +28,7 @@ use crate::record::{AnyRecord, Row, TopicId, Value};
 /// A user-supplied function that computes a `T` from a record.
 pub type RecordFn<T> = Arc<dyn Fn(&AnyRecord) -> T + Send + Sync>;
 
-/// An operator at its place in the graph.
+/// A node of the topology graph: an operator, with its downstream nodes and its state stores.
 pub(crate) struct Node {
     pub id: NodeId,
     pub label: &'static str,
@@ -58,7 +58,7 @@ pub(crate) trait Operator: Send + Sync {
         unreachable!("build() rejects lookups in a {} without a store", node.label)
     }
 
-    /// Runs before a task's first record.
+    /// Initializes the operator before its task processes the first record. Does nothing by default.
     fn start(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
         Ok(())
     }
@@ -79,7 +79,7 @@ pub(crate) trait Operator: Send + Sync {
         Ok(false)
     }
 
-    /// Runs before each commit, after the caches have been flushed. It must not forward.
+    /// Called on the operator before each commit, after the state store caches have been flushed. It must not forward records downstream.
     fn flush(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
         Ok(())
     }

@@ -23,7 +23,8 @@ pub(crate) struct PlannedTopic {
     pub name: String,
     /// The topic's index in [`Plan::written_topics`], if the topology writes to it.
     pub written: Option<usize>,
-    /// The topic's formats, for the test driver; `None` unless a user named the topic or it repartitions a stream.
+    /// The topic's key and value formats, for the topology test driver. Set only for topics that the user named and for streams'
+    /// repartition topics.
     pub formats: Option<Formats>,
 }
 

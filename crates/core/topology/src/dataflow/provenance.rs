@@ -11,7 +11,7 @@ use crate::record::{AnyRecord, Origin, TopicId};
 
 #[derive(Clone)]
 pub(crate) struct Provenance {
-    /// The largest timestamp of the source partition up to the record.
+    /// The largest timestamp seen in the source partition, up to and including this record.
     pub time: i64,
     pub origin: Origin,
     /// The source record's timestamp and bytes, kept only for dead letters.

@@ -23,7 +23,8 @@ pub(crate) struct Source {
     pub extractor: Option<TimestampExtractor>,
     /// Whether the topic's values are encoded table changes, each with the new row, the old row or both.
     pub changes: bool,
-    /// Whether each value starts with a [`Provenance`].
+    /// Whether each record value in the topic is prefixed with a [`Provenance`], which identifies the source record from before a
+    /// repartition.
     pub has_provenance: bool,
     pub timestamp_reader: Option<TimestampReader>,
 }

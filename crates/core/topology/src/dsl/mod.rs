@@ -27,8 +27,9 @@ use crate::topology::Topology;
 
 /// Collects the operators of an application (Java's `StreamsBuilder`). Mistakes are reported by [`Builder::build`].
 ///
-/// Formats travel with a stream. After an operator that changes a type, the format is the default for the new type: [`Text`] for
-/// `String`, [`Bytes`] for `Vec<u8>`, [`Number`] for numbers, or what [`Builder::default_format`] has set.
+/// A stream keeps its key and value serialization formats from one operator to the next. If an operator changes a type, the new type's
+/// default format applies: [`Text`] for `String`, [`Bytes`] for `Vec<u8>`, [`Number`] for numbers, or the one set with
+/// [`Builder::default_format`].
 pub struct Builder(RefCell<Draft>);
 
 struct Draft {

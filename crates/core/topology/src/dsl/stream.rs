@@ -13,8 +13,8 @@ use crate::store::Materialized;
 
 /// A stream of records with keys `K` and values `V` (Java's `KStream`).
 ///
-/// A key may be null, so functions take it as an `Option`. Functions are not called for a tombstone (a null value): operators that
-/// keep the key pass it on, and those that compute a key drop it. [`Stream::nullable`] makes tombstones visible.
+/// A record's key may be null, so user functions receive it as an `Option`. They are not called for tombstones (null values): operators
+/// that keep the key forward a tombstone, and those that compute a new key drop it. Use [`Stream::nullable`] to process tombstones.
 pub struct Stream<'a, K, V> {
     pub(super) handle: Handle<'a>,
     types: PhantomData<(K, V)>,
@@ -57,7 +57,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         })
     }
 
-    /// The records that have a value.
+    /// Filters out tombstones, that is, records with a null value.
     #[must_use]
     pub fn drop_tombstones(self) -> Self {
         self.transform(false, |record, out| if record.value.is_some() { out.emit(record) } else { Ok(()) })
@@ -193,7 +193,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         Stream::new(self.handle.then::<K, V>(|graph, flow| graph.repartition(flow, name, None)))
     }
 
-    /// As [`Stream::repartition`], with a fixed number of partitions.
+    /// Repartitions the stream like [`Stream::repartition`], through a topic with exactly `partitions` partitions.
     #[must_use]
     pub fn repartition_into(self, name: &str, partitions: i32) -> Self {
         Stream::new(self.handle.then::<K, V>(|graph, flow| graph.repartition(flow, name, Some(partitions))))
@@ -215,7 +215,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.select_key(select).with_key_format(format).repartition(name).group_by_key()
     }
 
-    /// The table of each key's last value. If the keys have changed, it repartitions under the name of its store.
+    /// Converts the stream to a table of each key's last value. If an earlier operator changed the keys, the stream is first
+    /// repartitioned through a topic named after the store.
     pub fn to_table(self, store: impl Into<Materialized>) -> Table<'a, K, V> {
         let store = store.into();
         Table::new(self.handle.then::<K, V>(|graph, flow| graph.to_table(flow, store)))

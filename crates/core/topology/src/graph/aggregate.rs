@@ -19,7 +19,7 @@ use crate::window::{SessionWindows, Windows};
 pub enum Windowing {
     /// Tumbling, hopping or sliding windows.
     Fixed(Windows),
-    /// Sessions, and the function that adds one session's aggregate to another.
+    /// Session windows, with the function that combines the aggregates of two sessions when they merge.
     Sessions(SessionWindows, Accumulator),
 }
 

@@ -77,7 +77,8 @@ impl Graph {
 
     /// Joins each record of a stream with the row of its key; in a versioned table, as of the record's timestamp.
     ///
-    /// With a grace period, which needs a versioned table, records first wait that long in the store `NAME-Buffer`.
+    /// If the join has a grace period, which requires a versioned table, stream records are buffered for that long in the store
+    /// `NAME-Buffer` before they are joined.
     pub fn join_stream_table(
         &mut self,
         stream: &Flow,

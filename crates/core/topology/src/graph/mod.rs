@@ -91,7 +91,8 @@ impl Flow {
         Flow { node, ..self.clone() }
     }
 
-    /// The output of the operator `node`, which keeps this stream's keys but changes its values.
+    /// Returns the output stream or table of the operator `node`, which keeps the keys but changes the values, so that the value format
+    /// is unknown.
     fn keys_at(&self, node: NodeId) -> Flow {
         Flow { value_format: None, ..self.at(node) }
     }
@@ -146,7 +147,7 @@ pub struct Graph {
     repartition_sinks: Vec<(NodeId, Sink)>,
     /// The left and outer stream join nodes. They need records with null keys, so upstream repartitioning must not drop those.
     need_null_keys: Vec<NodeId>,
-    /// Tables whose updates must carry the old row.
+    /// The table nodes whose updates must include the key's previous value as well as the new one.
     need_old: Vec<NodeId>,
     /// Tables whose updates should carry the old row if that takes no additional store.
     want_old: Vec<NodeId>,

@@ -229,7 +229,7 @@ impl ForeignKeyJoin {
         ))
     }
 
-    /// Murmur3 (x64, 128 bits) of the serialized row, as two big-endian numbers.
+    /// Hashes the serialized value of the join's left table with Murmur3 (x64, 128 bits), encoded as two big-endian numbers.
     fn hash(&self, cx: &Context<'_>, row: Option<&Value>) -> Result<Hash> {
         let Some(row) = row else { return Ok(None) };
         let bytes =

@@ -67,7 +67,7 @@ impl Side {
         kind == JoinKind::Outer || kind == JoinKind::Left && self == Side::Left
     }
 
-    /// Calls a joiner with the values of this side and of the other.
+    /// Calls the join function with `this` side's value and the `other` side's, ordered as left and right.
     pub fn join(
         self,
         joiner: &Joiner,

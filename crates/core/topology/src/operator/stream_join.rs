@@ -20,7 +20,7 @@ use crate::window::Within;
 const VARIABLE_SIZE: u8 = 1;
 
 pub(crate) struct StreamJoin {
-    /// The node that emits the results and keeps the stream time of both sides.
+    /// The topology node that emits the join's results and tracks the stream time across both inputs.
     pub result: NodeId,
     pub kind: JoinKind,
     pub within: Within,

@@ -106,7 +106,7 @@ impl Cache {
         found
     }
 
-    /// Adds a clean entry for a key that has none.
+    /// Caches a value for a key that is not cached yet, without marking it dirty. Returns the entry's slot.
     pub fn insert(&mut self, key: &[u8], value: Option<Value>, timestamp: i64, value_size: usize) -> usize {
         let entry = Entry {
             key: key.into(),

@@ -1,4 +1,5 @@
-//! The bytes in a [`Store`](super::Store). This is an on-disk format; `testdata/stores.txt` pins it.
+//! The binary layout of the keys and values in a [`Store`](super::Store). It is an on-disk format, and `testdata/stores.txt` guards it
+//! against changes.
 //!
 //! | Layout | Key |
 //! | --- | --- |
@@ -62,7 +63,7 @@ impl Segmented {
         (self.retention_ms / 2).max(MIN_SEGMENT_MS)
     }
 
-    /// The number of bytes after the serialized key.
+    /// The length of the suffix that follows the serialized record key in a window or session store key, in bytes.
     pub fn tail_len(self) -> usize {
         if self.shape == Shape::Session { 16 } else { 12 }
     }
@@ -134,7 +135,7 @@ impl StoreKey {
         Ok(())
     }
 
-    /// Resets the buffer to a serialized key given in several parts.
+    /// Replaces the store key with the serialized key formed by concatenating `parts`.
     pub fn set(&mut self, layout: Layout, parts: &[&[u8]]) {
         let filled = self.fill(layout, |out| {
             parts.iter().for_each(|part| out.extend_from_slice(part));
@@ -168,7 +169,8 @@ impl StoreKey {
         &self.bytes
     }
 
-    /// The serialized key including its length prefix, so the result is never empty. Not for the key-value layout.
+    /// Returns the serialized record key with its length prefix, so the result is never empty. Must not be called for stores with the
+    /// plain key-value layout.
     pub fn with_length(&self) -> &[u8] {
         &self.bytes[self.key_start - 4..self.key_end]
     }

@@ -41,7 +41,7 @@ pub enum Order {
     Descending,
 }
 
-/// Reads of a map whose keys are ordered as unsigned bytes.
+/// Read-only access to a state store: lookups and range scans, with keys ordered as unsigned bytes.
 pub trait ReadStore {
     /// The value of a key.
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StoreError>;

@@ -28,7 +28,7 @@ impl Entry {
     }
 }
 
-/// A part of a scan of all entries.
+/// One page of a full state store scan: its entries, and the position from which to continue.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Page {
     /// The page's entries, in the store's key order.
@@ -103,7 +103,7 @@ impl StoreSpec {
 
     /// The windows that start in `from_ms..=to_ms`, or the sessions that overlap it, of one key or of all; ordered by key and time.
     ///
-    /// Windows past the retention are returned until their segment is removed.
+    /// The result can include windows older than the store's retention period, until the store segment that holds them is removed.
     pub fn windows(
         &self,
         store: &dyn ReadStore,

@@ -55,7 +55,7 @@ impl Materialized {
         Materialized { logged: false, ..self }
     }
 
-    /// Keeps windows for queries after they have closed, this long in stream time.
+    /// Sets how long, in stream time, the store retains windows, so that closed windows can still be queried.
     #[must_use]
     pub fn retention(self, retention: Duration) -> Self {
         Materialized { retention_ms: Some(to_ms(retention)), ..self }
@@ -107,7 +107,7 @@ pub enum StoreKind {
     Internal,
 }
 
-/// A store of a topology.
+/// The definition of a state store in a topology, including its name, changelog topic and serialization formats.
 #[derive(Clone)]
 pub struct StoreSpec {
     /// The store's name, unique in the topology.
@@ -128,7 +128,8 @@ pub struct StoreSpec {
     pub(crate) changelog_id: Option<usize>,
     /// The table node from which the store's record cache emits updates.
     pub(crate) emitter: Option<NodeId>,
-    /// Set if the keys of the store's table are `Windowed`.
+    /// The functions that convert between `Windowed` keys and their key and window parts; `None` unless the store belongs to a windowed
+    /// table.
     pub(crate) windowed_keys: Option<WindowedKeys>,
     /// Whether the store's retention is measured from the task's watermark.
     pub(crate) follows_watermarks: bool,

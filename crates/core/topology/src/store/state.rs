@@ -39,7 +39,7 @@ pub(crate) enum Eviction {
 pub(crate) struct State {
     pub spec: StoreSpec,
     pub store: Box<dyn Store>,
-    /// The index among the task's stores.
+    /// This state store's index in its task's list of stores.
     index: usize,
     cache: Option<Cache>,
     recent: Option<RecentWindows>,
@@ -49,7 +49,7 @@ pub(crate) struct State {
     flushed_time: i64,
     /// Headers that carry a new watermark, to be attached to the next changelog record.
     watermark_headers: Option<Headers>,
-    /// The segments that may have entries.
+    /// The ids of the time segments of a window or session store that may contain entries.
     segments: BTreeSet<i64>,
     /// Windows from this time on have not been emitted and must not expire.
     pub keep_from: i64,
@@ -195,7 +195,7 @@ impl State {
         self.writer.write(&mut *self.store, key, value.map(|_| self.scratch.as_slice()))
     }
 
-    /// Logs a tombstone without touching the store or its stream time.
+    /// Writes a tombstone for `key` to the changelog, without changing the state store or its stream time.
     pub fn log_tombstone(&mut self, output: &mut Output, key: &[u8], record: &AnyRecord) {
         self.log(output, key, false, record.timestamp, record.headers.clone());
     }
@@ -301,7 +301,7 @@ impl State {
         outcome.map(|_| found)
     }
 
-    /// The stored keys of all windows in a range of the time index.
+    /// Looks up the time range `times` in the store's time index, and returns the store keys of the windows found.
     pub fn indexed_keys(&mut self, times: RangeInclusive<i64>) -> Result<Vec<StoreKey>> {
         self.write_through()?;
         let layout = self.spec.segmented();
@@ -431,8 +431,8 @@ impl State {
         (entry.value, entry.timestamp, entry.origin) = (record.value.take(), record.timestamp, record.origin);
         entry.headers = std::mem::take(&mut record.headers);
         entry.updates = entry.updates.wrapping_add(1);
-        // Measuring the serialized size whenever the update count is a power of two tracks a growing aggregate within a factor of two,
-        // at a constant cost per update.
+        // Recompute the cache entry's serialized size only when its update count is a power of two. This tracks a growing aggregate
+        // within a factor of two, at a constant amortized cost per update.
         if entry.updates.is_power_of_two() {
             encode(&self.spec, &mut self.scratch, entry.value.as_ref(), entry.timestamp)?;
             cache.resize(slot, self.scratch.len());
@@ -445,7 +445,7 @@ impl State {
         Ok(())
     }
 
-    /// The cache's slot for a key, read from the byte store if necessary.
+    /// Returns the index of a key's cache entry, loading the entry from the underlying store on a miss.
     fn load(&mut self, key: &[u8]) -> Result<usize> {
         if let Some(slot) = self.cache().find(key) {
             self.hits += 1;

@@ -46,7 +46,7 @@ pub(super) struct Queue {
     idle_until_ms: Option<i64>,
     /// The offset that was last committed, or else the first one seen.
     pub committed: Option<i64>,
-    /// The largest timestamp processed, or −1.
+    /// The partition time: the largest record timestamp processed from this input partition, or −1 if there is none.
     pub time: i64,
 }
 

@@ -43,7 +43,7 @@ impl Default for TaskConfig {
 /// An offset to commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommitOffset {
-    /// An index into [`Subtopology::inputs`].
+    /// The input topic that the offset belongs to, as an index into [`Subtopology::inputs`].
     pub input: usize,
     /// The next offset to process.
     pub offset: i64,
@@ -183,7 +183,7 @@ impl Task {
         self.inputs.queues.iter_mut().for_each(|queue| queue.keeps_originals = with_bytes);
     }
 
-    /// The records that operators could not use since the last call.
+    /// Removes and returns the records that the topology's operators could not process since the last call.
     pub fn take_unusable(&mut self) -> Vec<UnusableRecord> {
         self.state.unusable.as_mut().map(std::mem::take).unwrap_or_default()
     }
@@ -195,7 +195,8 @@ impl Task {
 
     /// Reports the next offset to fetch and the partition's end, if known, after the records of a fetch have been added.
     ///
-    /// While an input is empty and its lag is unknown or positive, the task does not process the others.
+    /// The position and end offset determine the input partition's lag. While an input has no buffered records and its lag is unknown or
+    /// positive, the task does not process its other inputs.
     pub fn set_position(&mut self, input: usize, position: i64, end_offset: Option<i64>) {
         self.inputs.queues[input].set_position(position, end_offset);
     }
@@ -368,7 +369,7 @@ impl Task {
         }
     }
 
-    /// Lets queries of the test driver see cached updates.
+    /// Writes the updates in the record caches to the task's state stores, so that queries in tests see them.
     pub(crate) fn write_through(&mut self) -> Result<()> {
         self.state.stores.iter_mut().try_for_each(State::write_through)
     }

@@ -19,7 +19,8 @@ struct Defined {
     /// Whether records may originate from a punctuation. Kafka Streams fails if an operator needs such a record's topic or partition.
     punctuated: bool,
     maybe_rekeyed: bool,
-    /// A table that is only written to a topic.
+    /// Whether this node of the generated topology is a table that is only written to a topic, and never used as another operator's
+    /// input.
     terminal: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Caches, restoration, retention and the bytes in stores.
+//! Tests of state stores: record caches, restoration from changelogs, retention, and the stored byte format.
 
 use std::collections::BTreeMap;
 use std::path::Path;

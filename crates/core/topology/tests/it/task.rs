@@ -1,4 +1,5 @@
-//! A task as a runtime drives it: order, idling, offsets, bad records, partitioning.
+//! Tests a stream task through the API that the streams runtime uses: record order, waiting for idle inputs, offsets, bad records and
+//! partitioning.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,4 +1,4 @@
-//! Scripts: each command is followed by its expected output.
+//! Script-driven tests of the transaction coordinator. In a script, each command is followed by its expected output.
 //!
 //! - `A init`, or `A init 1000/3` with an existing producer id and epoch. Option: `timeout=`.
 //! - `A add t-0 t-1`, `A verify t-0`, `A commit` and `A abort` use the id and epoch that A last received, or `as=1000/3`. `v=2` selects

@@ -1,4 +1,5 @@
-//! Every request in every state, with the current, previous and next epoch, and with an unrelated producer id.
+//! Tests the transaction coordinator's response to every request in every transaction state, with the current, previous and next producer
+//! epoch, and with an unrelated producer id.
 
 use std::fmt::Write as _;
 
@@ -48,7 +49,7 @@ fn reach(state: Option<TransactionState>, version: i16) -> World {
     use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
     let mut world = World::new(version);
     let Some(state) = state else { return world };
-    // Initialize twice, so that there is a previous epoch.
+    // Send InitProducerId twice, so that the tests also have an outdated producer epoch to use.
     init(&mut world, None);
     init(&mut world, None);
     if state == Empty {

@@ -21,7 +21,7 @@ pub(crate) const ROLES: [&str; 3] = ["producer", "consumer", "admin"];
 pub(crate) struct ConnectorConfig {
     pub plugin: Plugin,
     pub common: CommonConfig,
-    /// Empty for a sink.
+    /// The settings specific to source connectors; empty for a sink connector.
     pub source: SourceConfig,
     /// The sink-specific settings; empty for a source connector.
     pub sink: SinkConfig,

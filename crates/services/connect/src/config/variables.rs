@@ -1,4 +1,5 @@
-//! Variables in a connector's settings, and the files that its clients and converters name.
+//! Resolves config provider variables in a connector's settings, and checks access to the files that its client and converter settings
+//! name.
 //!
 //! A worker started from a properties file uses that file's `config.providers`; the built-in Connect service has the `file`, `directory`
 //! and `env` providers. Where file access is restricted, every path and environment variable is checked before anything is read.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::store::TaskId;
 
-/// A worker's metadata in the group.
+/// The metadata that a Connect worker sends when it joins the group: its identity, its REST URL and its tasks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Member {
@@ -98,7 +98,7 @@ mod tests {
         (0..count as u32).map(|number| TaskId::new(["a", "b"][number as usize % 2], number / 2)).collect()
     }
 
-    /// The named workers, each with its tasks from `plan`.
+    /// Builds the test group's members for the workers in `names`. Each owns the tasks that the previous assignment, `plan`, gave it.
     fn members(plan: &Plan, names: impl IntoIterator<Item = usize>) -> BTreeMap<String, Member> {
         let member = |name: String| {
             plan.members.get(&name).cloned().unwrap_or(Member { identity: name, ..Member::default() })

@@ -71,7 +71,7 @@ impl<'a> Membership<'a> {
                 Ok(GroupEvent::Assigned { generation, assignment }) => {
                     self.accept(&generation, &assignment).await
                 }
-                // Tasks keep running during a rebalance.
+                // Do nothing when a rebalance starts: the worker's tasks keep running during it.
                 Ok(GroupEvent::Rebalancing) => {}
                 Ok(GroupEvent::Lost) => {
                     tracing::warn!(
@@ -222,7 +222,7 @@ pub(crate) async fn worker_ids(worker: &Worker) -> Vec<String> {
     members.filter_map(|it| Some(it.identity.split_once('/')?.1.to_owned())).collect()
 }
 
-/// The message for the operator, if Java workers are members of the group.
+/// Checks whether Java Connect workers are members of the worker group, and if so returns a message for the operator.
 pub(crate) async fn find_java_workers(admin: &SharedAdmin, group: &str) -> Option<String> {
     let described = describe(admin, group).await?;
     (described.protocol_type == JAVA_PROTOCOL_TYPE && !described.members.is_empty())

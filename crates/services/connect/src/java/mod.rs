@@ -207,8 +207,8 @@ impl JavaWorker {
             .map(str::to_owned)
     }
 
-    /// Sends a request to the Java worker, or to the leader if that is another worker. With `waits`, waits for the Java worker to
-    /// start.
+    /// Sends a REST request to the local Java worker, or forwards it if another worker leads the Connect group. If `waits` is set, waits
+    /// for the Java worker to start.
     pub(crate) async fn send(
         &self,
         worker: &Worker,

@@ -1,4 +1,4 @@
-//! `/`, `/health` and `/admin/loggers`.
+//! The Connect REST handlers for `/`, `/health` and `/admin/loggers`.
 
 use std::collections::BTreeMap;
 

@@ -161,7 +161,7 @@ async fn store(
     let previous = worker.configs.table.read(|configs| configs.connectors.get(name).cloned());
     let decide = |configs: &Configs| precondition(configs.connectors.get(name)).map(|()| connector.entries());
     worker.configs.update(decide).await?;
-    // As in Kafka, only a standalone worker responds with the tasks of the new configuration.
+    // As in Kafka, respond with the new configuration's tasks only in standalone mode, and otherwise with the previous tasks.
     let with_tasks = match instance.config.mode {
         Mode::Standalone => configured(&worker, name).await,
         _ => previous.clone(),

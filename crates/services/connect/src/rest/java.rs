@@ -1,4 +1,4 @@
-//! Routes a request, after its authorization, to this worker or to the Java worker, and merges their lists.
+//! Routes an authorized Connect REST request to the native worker or the Java worker. For listing requests, merges the results of both.
 //!
 //! A request for an existing connector goes to the worker, native or Java, that has it. A new connector goes to the Java worker if it
 //! needs a class or a feature that the native worker lacks.

@@ -1,4 +1,4 @@
-//! The classes that this worker has, their settings, and validation.
+//! The Connect REST handlers that list this worker's plugin classes, describe their settings, and validate connector configurations.
 
 use axum::Json;
 use axum::body::Bytes;

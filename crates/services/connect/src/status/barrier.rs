@@ -58,7 +58,7 @@ impl Barrier {
         }
     }
 
-    /// Makes the paused task commit these records and resume. Fails if it has already resumed.
+    /// Makes the paused source task commit `records` to Kafka and then resume. Fails if the task has already resumed.
     pub(crate) async fn release(self, records: EncodedRecords) -> Result<()> {
         let (sender, receiver) = oneshot::channel();
         self.writes.send((records, sender)).map_err(|_| interrupted())?;

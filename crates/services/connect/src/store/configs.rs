@@ -22,7 +22,7 @@ use tokio::sync::Mutex;
 
 use super::{State, Table, TaskId, json_entry};
 
-/// How often a write is repeated after other workers' writes came first.
+/// The retry limit for a write to the config topic whose producer was fenced, as happens when another worker writes first.
 const MAX_ATTEMPTS: u32 = 20;
 /// The initial backoff for retrying a config topic write. A retry fences the other worker's write, so without a growing delay, two
 /// workers with slow brokers would keep fencing each other.
@@ -47,7 +47,7 @@ pub(crate) struct StoredConnector {
     /// A version that changes with the connector's configuration and target state.
     pub version: u64,
     pub tasks: Arc<Vec<Properties>>,
-    /// The `config` from which the tasks were made.
+    /// The connector configuration from which the current task configurations were generated.
     pub applied_config: Arc<Properties>,
     pub tasks_version: u64,
     /// Whether the latest commit of task configurations has no `tasks-fencing` record yet, so old producers may still need fencing.
@@ -96,7 +96,7 @@ pub(crate) struct Configs {
 }
 
 impl Configs {
-    /// The tasks that some worker should run.
+    /// The ids of the tasks of all connectors that are not stopped.
     pub(crate) fn task_ids(&self) -> BTreeSet<TaskId> {
         let active = self.connectors.iter().filter(|(_, connector)| connector.target != TargetState::Stopped);
         active.flat_map(|(name, connector)| connector.task_ids(name)).collect()

@@ -61,7 +61,7 @@ fn decode(bytes: &[u8]) -> Option<Entries> {
     (rest == END).then_some(entries)
 }
 
-/// Takes an array or a null from the start of `rest`.
+/// Parses and consumes a Java-serialized byte array or null at the start of `rest`. Returns `None` if it is malformed.
 fn array<'a>(rest: &mut &'a [u8]) -> Option<Option<&'a [u8]>> {
     if let Some(after) = rest.strip_prefix(NULL) {
         *rest = after;

@@ -62,7 +62,7 @@ impl OffsetStore {
         Ok(Self { table: table.into(), topic: None, file: Some(Arc::new(Mutex::new((path, entries)))) })
     }
 
-    /// The topic's name; empty for a file.
+    /// Returns the name of the offsets topic; empty if offsets are stored in a file.
     pub(crate) fn topic(&self) -> &str {
         self.topic.as_ref().map_or("", |(name, _)| name)
     }
@@ -86,7 +86,7 @@ impl OffsetStore {
         Ok(offsets)
     }
 
-    /// The records that store these offsets.
+    /// Builds the offsets topic records that store a connector's source `offsets`. A removed offset becomes a tombstone.
     pub(crate) fn entries(&self, connector: &str, offsets: &SourceOffsets) -> Vec<LogEntry> {
         let entry = |(partition, offset): (&Fields, Option<&Fields>)| {
             let find =

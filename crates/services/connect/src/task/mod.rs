@@ -62,7 +62,7 @@ impl Task {
     pub(crate) async fn supervise(self) {
         let (id, status, mut command) = (self.id.clone(), Arc::clone(&self.status), self.command.clone());
         let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms");
-        // The span has the ERROR level, so that it is enabled whenever any of its events is logged.
+        // Give the tracing span the ERROR level, so that the task's log lines name the connector and task at any log level.
         let span = tracing::error_span!("task", connector = %id.connector, task = id.task);
         let mut running = tokio::spawn(self.run().instrument(span));
         let overdue = async {
@@ -189,7 +189,7 @@ impl Attempt<'_> {
         Ok(())
     }
 
-    /// Updates the status from the current command, and returns the command.
+    /// Sets the task's status to RUNNING or PAUSED as the worker currently requests, and returns that request: run, pause or stop.
     fn apply_command(&self) -> Command {
         let command = self.task.command();
         match (self.task.status.state() == RunState::Paused, command) {

@@ -20,7 +20,8 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the topic is checked for more partitions.
 const METADATA_INTERVAL: Duration = Duration::from_secs(30);
 
-/// [`Signal::position`], which is stored in source offsets.
+/// The read position in a signal topic: its topic id and each partition's next offset. Tasks get it as [`Signal::position`] and store it
+/// in source offsets.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Position {
     topic_id: String,

@@ -56,7 +56,7 @@ pub(super) enum Event {
     Committed { offsets: SourceOffsets, is_confirmation: bool },
     /// The records that Kafka rejected from a batch that has `confirm` set.
     Rejected(Vec<RecordFailure>),
-    /// Kafka refused a record, and that is tolerated.
+    /// Kafka rejected a source record with this error message, and the record was skipped because the connector tolerates errors.
     Skipped(String),
     /// The producer has failed. No event follows.
     Failed(Error),

@@ -28,7 +28,7 @@ pub struct System {
     pub starts_idle: bool,
     /// Makes the test connector withhold its task configurations from the leader worker.
     pub withholds_tasks: bool,
-    /// With the setting `request.ms`, the sink has an outage when it has stored this many records.
+    /// The number of stored records at which the test sink fails with a retriable error. Applies only if its `request.ms` is set.
     pub capacity: Option<usize>,
     /// Makes the test sink keep records in its buffer instead of flushing them.
     pub withholds: bool,

@@ -1,4 +1,4 @@
-//! Outages, bad records, and bugs of connectors.
+//! Tests how a Connect worker handles outages, bad records and failing connector tasks.
 
 use headwater_client::admin::IsolationLevel;
 use serde_json::json;
@@ -89,7 +89,7 @@ fn a_task_fails_alone_with_a_sentence_and_restarts() {
 fn a_record_that_kafka_refuses_is_reported_to_a_source_that_confirms() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
-    // The producer rejects the oversized record in the first case, and the broker in the second.
+    // With the small `max.request.size` the producer rejects the oversized record; with the large one the broker does.
     for (name, limit) in [("confirming", 1 << 20), ("confirming-more", 1 << 23)] {
         with(name, |system| (system.available, system.oversized) = (25, Some(13)));
         worker.put_source(name, json!({"confirm": true, "producer.override.max.request.size": limit}));

@@ -1,4 +1,4 @@
-//! Connectors from their creation to their deletion.
+//! Tests the connector lifecycle, from creation through pause, stop and restart to deletion.
 
 use headwater_client::admin::IsolationLevel;
 use serde_json::json;
@@ -54,7 +54,7 @@ fn a_source_and_a_sink_continue_after_pause_restart_and_a_new_worker() {
         advance(40);
 
         drop(worker);
-        // The restarted worker must start without a REST request.
+        // After a restart, the worker must resume its connectors by itself, without first receiving a REST request.
         let worker = Worker::open(&options);
         advance(50);
         worker.ask(&format!("DELETE /connectors/{source}"));

@@ -1,4 +1,4 @@
-//! The worker as a service in front of a broker, with connectors that can be made to fail.
+//! Integration tests that run a Connect worker against a broker, with test connectors into which failures can be injected.
 
 #![allow(clippy::unwrap_used)]
 

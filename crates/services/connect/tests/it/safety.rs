@@ -1,4 +1,5 @@
-//! What a caller of the REST API may do, and may see.
+//! Tests the Connect REST API's restrictions on callers, such as which files and config variables they may use and which values they may
+//! see.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Partial progress of sinks, and positions that have become invalid.
+//! Tests of sink tasks that write only part of a batch, or whose consumer positions have become invalid.
 
 use headwater_client::admin::NewTopic;
 use headwater_client::shared::SharedConsumer;

@@ -1,4 +1,4 @@
-//! Workers, an HTTP client, and access to topics.
+//! Helpers for Connect tests: starting brokers and workers, calling the REST API, and accessing topics.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -68,7 +68,7 @@ impl Worker {
         )
     }
 
-    /// The body of a response that must be a success.
+    /// Sends a REST request to the Connect worker, asserts that it succeeds, and returns the response body.
     #[track_caller]
     pub fn call(&self, line: &str, body: &Value) -> Value {
         let (status, body) = self.raw(line, "", &body.to_string());
@@ -98,7 +98,7 @@ impl Worker {
         );
     }
 
-    /// One field of the statuses of a connector's tasks.
+    /// Fetches a connector's status, and returns the value of `field` for each of its tasks as a JSON array.
     pub fn tasks(&self, name: &str, field: &str) -> Value {
         let status = self.ask(&format!("GET /connectors/{name}/status"));
         status["tasks"].as_array().unwrap().iter().map(|task| task[field].clone()).collect()

@@ -1,4 +1,4 @@
-//! Several workers in one group.
+//! Tests of a Connect cluster with several workers, including incremental task rebalancing and failover.
 
 use headwater_client::shared::{GroupEvent, GroupMember};
 use serde_json::json;
@@ -31,7 +31,7 @@ fn workers_share_tasks_incrementally_and_take_over() {
     let second = Worker::open(&options(&broker));
     eventually(|| (share(&first), share(&second), with("shared", |system| system.starts)), (2, 2, 6));
     advance(30, 4);
-    // Any worker writes, and each sees the other's write at once.
+    // Any worker can change a connector's configuration, and the other worker must see the change immediately.
     second.put_source("shared", json!({"tasks.max": 5}));
     assert_eq!(first.ask("GET /connectors/shared/config")["tasks.max"], "5");
     advance(45, 5);

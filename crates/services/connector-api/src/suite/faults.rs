@@ -1,4 +1,4 @@
-//! A sink whose destination is slow, limits its rate, or fails in the middle of a `put`.
+//! Conformance checks for a sink connector whose destination is slow, rate-limits requests, or fails in the middle of a `put`.
 
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -24,9 +24,9 @@ impl Faults {
     }
 }
 
-/// A mock destination. Its settings must limit a request to at most 30 records.
+/// A sink test fixture whose mock destination can inject faults. Its connector settings must limit a request to at most 30 records.
 pub trait FaultySinkFixture: SinkFixture {
-    /// Replaces the faults that the destination consults before each write.
+    /// Sets the faults that the mock destination system injects into the sink's writes.
     fn set_faults(&mut self, faults: Faults);
 }
 

@@ -7,12 +7,13 @@ use headwater_connect_data::{ConfigDef, SchemaAndValue};
 use super::*;
 use crate::{Fields, Result, async_trait};
 
-/// A list of items as the connector, its task and its fixture.
+/// A fake connector backed by an in-memory list. The same type serves as the connector, its task and the test fixture.
 #[derive(Clone, Default)]
 struct List {
     items: Arc<Mutex<Vec<u64>>>,
     next: usize,
-    /// A source skips an item after a restart, and a sink loses the items after a bad one.
+    /// Enables deliberate bugs that the test suite must detect: as a source the connector skips an item after a restart, and as a sink it
+    /// loses the items after an invalid one.
     has_bug: bool,
 }
 

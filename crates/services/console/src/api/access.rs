@@ -1,4 +1,4 @@
-//! Users, ACLs and quotas.
+//! The routes and types of the console's HTTP API for users, ACLs and quotas.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

@@ -1,4 +1,4 @@
-//! Dead letters, as `headwater redrive` shows and sends them.
+//! The console API's request and response types for previewing and resending dead-letter records, as `headwater redrive` does.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

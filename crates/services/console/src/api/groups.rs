@@ -1,4 +1,4 @@
-//! Groups.
+//! The routes and types of the console's HTTP API for listing, describing and deleting groups, and for resetting their offsets.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

@@ -1,4 +1,4 @@
-//! The overview.
+//! The routes and types of the console's HTTP API for the cluster overview: service reports, rates, findings and history charts.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

@@ -1,4 +1,4 @@
-//! Writing records.
+//! The routes and types of the console's HTTP API for producing, validating, copying and importing records.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

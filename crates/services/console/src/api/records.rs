@@ -1,4 +1,4 @@
-//! Reading records.
+//! The console API's request and response types for browsing, tailing and downloading a topic's records.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

@@ -1,4 +1,4 @@
-//! Schemas.
+//! The routes and types of the console's HTTP API for schemas and the schema registry.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

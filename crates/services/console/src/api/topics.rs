@@ -1,4 +1,4 @@
-//! Topics.
+//! The request and response types of the console's HTTP API for topics.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |

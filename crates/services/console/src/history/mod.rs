@@ -45,7 +45,7 @@ struct Recent {
     groups: Arc<GroupSample>,
 }
 
-/// The last sample of all groups.
+/// The latest periodic sample of all groups: their summaries, consumption rates and fully consumed topics.
 #[derive(Default)]
 pub(crate) struct GroupSample {
     taken: Option<Instant>,

@@ -1,4 +1,4 @@
-//! Whether a group catches up, from the last minute's samples of its partitions.
+//! Determines whether a consumer group's lag is shrinking, steady or growing, from the last minute of offset samples.
 
 use std::collections::VecDeque;
 
@@ -58,7 +58,8 @@ impl Track {
         self.waiting_since.filter(|since| last.time - since >= stuck_ms)
     }
 
-    /// Offsets read and written per millisecond.
+    /// Returns how fast the committed offset and the log end offset advanced between the first and last samples, in offsets per
+    /// millisecond.
     fn rates(&self) -> Option<(f64, f64)> {
         let (first, last) =
             self.samples.front().zip(self.samples.back()).filter(|(first, last)| first.time < last.time)?;

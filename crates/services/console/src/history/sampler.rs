@@ -1,4 +1,4 @@
-//! The task that takes the samples and keeps them on disk.
+//! The background task that periodically samples end offsets and group lag for the console's history, and saves that history to disk.
 
 use std::collections::{HashMap, HashSet};
 use std::ops::RangeInclusive;
@@ -22,7 +22,7 @@ use crate::lag;
 
 const FILE: &str = "history.json.gz";
 const SAVE_INTERVAL: Duration = Duration::from_secs(300);
-/// The sampler rests at least this many times as long as a sample took, up to `MAX_REST`.
+/// Limits the load of sampling: the pause after a sample is at least the sample's duration times this factor, capped at `MAX_REST`.
 const REST_FACTOR: u32 = 5;
 const MAX_REST: Duration = Duration::from_secs(60);
 /// The maximum number of partitions, across all groups, whose lag trend is tracked.

@@ -1,4 +1,4 @@
-//! One Fetch request, and the records of its response.
+//! Fetches records of one partition for the console, and decodes the batches of the Fetch response.
 
 use std::collections::{HashSet, VecDeque};
 use std::ops::Range;
@@ -144,11 +144,12 @@ impl Source {
 /// The offset range and size of the batches read from one Fetch response.
 pub(crate) struct Span {
     pub(crate) offsets: Range<i64>,
-    /// As stored.
+    /// The size in bytes of the fetched batches as stored in the log, before decompression.
     pub(crate) bytes: usize,
 }
 
-/// A record or a transaction marker. Its bytes are in its chunk.
+/// The metadata of a fetched record or transaction marker. Its key, value and headers are stored in the shared buffer of the enclosing
+/// chunk.
 pub(crate) struct Entry {
     pub(crate) offset: i64,
     pub(crate) timestamp: i64,

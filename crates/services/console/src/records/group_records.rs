@@ -24,7 +24,8 @@ pub(super) fn to_json(part: Part, key: &[u8], data: &[u8]) -> Result<Value, Fram
     })
 }
 
-/// Turns `Type(Message { fields })` into `{"Type": "fields"}`.
+/// Converts a decoded group coordinator record to JSON by way of its `Debug` text: `Type(Message { fields })` becomes `{"Type":
+/// "fields"}`.
 fn describe(record: &impl std::fmt::Debug) -> Value {
     let text = format!("{record:?}");
     let (kind, message) = text.split_once('(').unwrap_or_default();

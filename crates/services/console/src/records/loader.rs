@@ -17,12 +17,12 @@ const GROWTH: usize = 4;
 pub(super) struct Loader {
     source: Source,
     direction: Direction,
-    /// The offsets that no chunk has covered yet.
+    /// The range of the partition's offsets that the scan has not fetched yet.
     unread: Range<i64>,
     /// The memory limit for one chunk of loaded records. A single larger record may exceed it.
     max_bytes: usize,
     fetch_bytes: usize,
-    /// The number of offsets to read next, backward.
+    /// How many offsets the next chunk spans when the partition is read backward.
     window: i64,
 }
 

@@ -1,4 +1,4 @@
-//! From a scan's query to the offsets that it reads in each partition.
+//! Translates the parameters of a console record search into the offset range to read from each partition.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -47,7 +47,8 @@ pub(crate) fn select_partitions(topic: &mut TopicMetadata, list: Option<&str>) -
     Ok(())
 }
 
-/// Where Java's and librdkafka's default partitioners put a key, as text and, if it is a number, as a big-endian integer.
+/// The partitions to which the default partitioners of the Java client and librdkafka would send `key`, encoded as text or, if it is a
+/// number, as a big-endian integer.
 fn partitions_of_key(key: &str, count: usize) -> BTreeSet<i32> {
     let integers = [
         key.parse::<i32>().map(|it| it.to_be_bytes().to_vec()),
@@ -196,7 +197,7 @@ impl Plan {
                 let spec = OffsetSpec::Timestamp(time.max(0));
                 let found =
                     kafka.offsets(std::slice::from_ref(topic), spec, IsolationLevel::ReadUncommitted).await;
-                // A failed lookup must not look like a time after the last record.
+                // Report and skip partitions whose timestamp lookup failed, rather than treat them as having no record after that time.
                 self.partitions.retain(|it| {
                     let index = it.source.partition;
                     let error = found.get(&partition(name_of(topic), index)).and_then(|it| it.as_ref().err());

@@ -1,4 +1,5 @@
-//! Merges the partitions of a plan by timestamp, without reordering any partition, and applies the filter.
+//! Runs a console record search: merges the selected partitions' records by timestamp, keeping each partition's order, and applies the
+//! filter.
 
 use std::collections::{BinaryHeap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
@@ -75,7 +76,7 @@ struct Reader {
     partition: i32,
     /// The offset that separates the scanned part of the partition from the unscanned part, in either scan direction.
     position: i64,
-    /// Where the scan ends.
+    /// The offset at which the scan of this partition stops.
     bound: i64,
     /// The partition offset in the request's pagination cursor. A scan for the latest value per key starts earlier in scan order, to find
     /// the keys that have newer records.

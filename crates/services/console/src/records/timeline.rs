@@ -1,5 +1,5 @@
-//! Records over time, from the offsets at which evenly spaced timestamps begin. Remote storage is left out, because each bucket would
-//! download a part of a segment in each partition.
+//! Computes a topic's record counts over time by looking up the offsets of evenly spaced timestamps. Records that are only in remote
+//! storage are left out, because each time bucket would download part of a segment in each partition.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -86,8 +86,8 @@ impl Timelines {
     }
 }
 
-/// The time from which all partitions have their records on disk, if timestamps ascend: 0 without remote records, and `None` if a
-/// fetch fails.
+/// The timestamp from which all of the topic's records are on local disk rather than only in tiered storage, assuming ascending
+/// timestamps. Returns 0 if none are remote, and `None` if a fetch fails.
 async fn first_local_time(kafka: &Kafka, topic: &TopicMetadata, bounds: &LogBounds) -> Option<i64> {
     let mut lookups = Vec::new();
     for key in partitions_of(topic) {
@@ -96,7 +96,7 @@ async fn first_local_time(kafka: &Kafka, topic: &TopicMetadata, bounds: &LogBoun
         }
     }
     let times = concurrently(lookups, |lookup| lookup).await;
-    // The last remote record may have the same timestamp as the first local one.
+    // Add 1 ms to each first local batch's timestamp, because the last record in remote storage may have the same one.
     times.into_iter().try_fold(0_i64, |floor, time| Some(floor.max(time?.saturating_add(1))))
 }
 

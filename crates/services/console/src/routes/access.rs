@@ -96,7 +96,7 @@ async fn acls(call: &Call, resource: Option<(AclResourceType, String)>) -> Resul
     Ok(acls)
 }
 
-/// The mechanisms of each user.
+/// Lists the SCRAM users, each with the SASL mechanisms for which the user has a credential.
 async fn users(call: &Call) -> Result<BTreeMap<String, Vec<SaslMechanism>>> {
     let described = call
         .kafka

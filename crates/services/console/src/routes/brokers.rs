@@ -19,7 +19,7 @@ const MAX_OUT_OF_SYNC: usize = 1_000;
 /// The timeout for DescribeQuorum, which blocks instead of failing while the quorum has no leader.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The cluster at one moment, as the caller may see it.
+/// A snapshot of the cluster's metadata, quorum state and log directories, fetched with the console user's permissions.
 pub(super) struct Snapshot {
     pub(super) metadata: MetadataResponse,
     pub(super) view: View,

@@ -1,4 +1,4 @@
-//! The findings of `headwater doctor`, from what the caller may read.
+//! The console route that runs the `headwater doctor` checks with the caller's permissions and returns the findings.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Groups: lag, members, rebalances and offset resets.
+//! The console's HTTP handlers for consumer groups: lag, members, rebalances and offset resets.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! The routes. The headers of the files in `api/` describe them.
+//! Maps the console's HTTP routes to their handlers. The module comments in `api/` document each route.
 
 mod access;
 mod brokers;

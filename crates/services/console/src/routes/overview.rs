@@ -1,4 +1,4 @@
-//! The cluster's problems with their causes, and its main figures.
+//! The handler for the console's overview page: the cluster's problems with their causes, and its key statistics.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,8 @@ use crate::lag;
 
 const TOP: usize = 5;
 const MAX_PROBLEMS: usize = 50;
-/// A transaction that is open for this long has held its partitions' `read_committed` consumers back as long.
+/// The age at which the console reports an open transaction, because it has blocked its partitions' `read_committed` consumers for that
+/// long.
 const LONG_TRANSACTION_MS: i64 = 300_000;
 const DAY_MS: i64 = 86_400_000;
 /// The least history from which the disks' growth is extrapolated.

@@ -1,4 +1,4 @@
-//! Reassignments of one topic's partitions.
+//! The console's HTTP handlers for reassigning the partitions of one topic.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! The figures of topics: offsets, sizes, rates, retention and readers.
+//! The console's topic statistics: offsets, sizes, rates, retention, and the lag of the consuming groups.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -91,7 +91,7 @@ fn leaders(topics: &[TopicMetadata]) -> Vec<i32> {
     leaders
 }
 
-/// What the leaders report about a tiered topic.
+/// Requests a topic's tiered storage status from its partition leaders: local start offsets, remote sizes, copy lag and problems.
 async fn tiers(call: &Call, topic: &TopicMetadata) -> Option<TopicTiers> {
     let requested = partitions_of(topic).chain([TierReport::request_marker()]).collect();
     let mut report = TierReport::default();

@@ -1,4 +1,4 @@
-//! Transactions, and the producers that partitions remember.
+//! Console routes that list and abort transactions, and list the active producers of a topic's partitions.
 
 use std::collections::BTreeMap;
 

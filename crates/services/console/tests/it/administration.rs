@@ -1,4 +1,5 @@
-//! Topics, settings, brokers, users, quotas, saved searches and the pages' files.
+//! Tests the console's management of topics, settings, brokers, users, quotas and saved searches, and its serving of the web page's
+//! files.
 
 use std::io::Read as _;
 

@@ -1,4 +1,5 @@
-//! Previews and redrives. `headwater-redrive` tests the dialects and the guarantees.
+//! Tests previewing and resending dead-letter records through the console. `headwater-redrive` tests the dead-letter header formats and
+//! the delivery guarantees.
 
 use headwater_client::Record;
 use headwater_test_broker::TestBroker;

@@ -1,4 +1,4 @@
-//! Formats, producing, downloads and imports.
+//! Tests of the console's record format detection, and of producing, downloading and importing records.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::Record;

@@ -123,7 +123,7 @@ fn a_reset_has_a_preview_and_an_undo() {
     assert_eq!(committed(), ["6"]);
 }
 
-/// The kind, the number of members and the lag in the list of groups.
+/// Requests the console's group list, and returns the first group's type, member count, lag and error as a JSON array.
 fn listed(world: &World) -> Value {
     let summary = world.get("/groups").ok()[0].take();
     json!([summary["kind"], summary["members"], summary["lag"], summary["error"]])

@@ -1,4 +1,5 @@
-//! Searches find every record, an edit changes only what it names, and an import restores a download.
+//! Tests that the console loses no data: searches find every matching record, editing a record changes only the edited fields, and
+//! importing a download restores its records.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::Record;

@@ -1,4 +1,4 @@
-//! Scans in both directions, searches, gaps, transactions and the live tail.
+//! Tests of the console's record browser: paging in both directions, searches, offset gaps, transactions and live tailing.
 
 use std::io::BufRead as _;
 
@@ -11,7 +11,8 @@ use serde_json::{Value, json};
 
 use crate::support::{World, block_on, encoded, now_ms, number};
 
-/// With 64 partitions a chunk is 256 KiB, so these records need many chunks, and some exceed one.
+/// The topic has 64 partitions, which limits each read to 256 KiB. The test records therefore take many reads, and some are larger than
+/// one read.
 #[test]
 fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
     for seed in seeds(2) {

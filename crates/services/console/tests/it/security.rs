@@ -1,4 +1,4 @@
-//! Sign-in, the caller's own rights, and read-only mode.
+//! Tests of the console's sign-in, its enforcement of the signed-in user's permissions, and its read-only mode.
 
 use headwater_client::Record;
 use headwater_client::config::properties;

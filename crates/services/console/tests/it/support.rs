@@ -22,7 +22,7 @@ pub struct World {
     pub broker: TestBroker,
     pub directory: PathBuf,
     _parent: TempDir,
-    /// Sent with every request.
+    /// Extra HTTP header lines, such as a session cookie, that the test sends with every request.
     pub headers: String,
 }
 

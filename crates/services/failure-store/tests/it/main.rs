@@ -1,4 +1,5 @@
-//! The producer against a broker in this process. `conformance/scenarios/errors` kills the example and the broker.
+//! Tests of the durable producer against an in-process broker. Process kills of the example producer and the broker are tested in
+//! `conformance/scenarios/errors`.
 #![allow(clippy::unwrap_used)]
 
 #[rustfmt::skip]

@@ -1,4 +1,4 @@
-//! The services' part of the audit log.
+//! Records audit events for the HTTP services, such as Connect and the Schema Registry.
 //!
 //! The host records authentications, every 403, and every request whose method can change something, unless its service has
 //! [exempted](crate::Context::exempt_from_audit) it. It records no body, query or error message, because these can have secrets.
@@ -21,7 +21,8 @@ use tokio::sync::Notify;
 
 use crate::settings::Settings;
 
-/// Whether a request, with its path below the service's prefix, is not an administrative change.
+/// A predicate that exempts a request from auditing because it is not an administrative change. It takes the HTTP method and the path
+/// without the service's prefix.
 pub type Exemption = fn(&Method, &str) -> bool;
 
 const MAX_KNOWN_USERS: usize = 10_000;

@@ -65,7 +65,8 @@ pub(crate) fn mount(config: &Config, context: Context) -> Arc<Mount> {
     Mount::new(&HOST, (HOST.start)(context).route("/", index.clone()).route(INDEX, index), clients)
 }
 
-/// The health endpoint needs no credentials, so it does not name failed tasks; the log and the metrics do.
+/// Handles the health check: responds with 200, or with 503 and the number of failed background tasks. The endpoint needs no credentials,
+/// so only the log and the metrics name those tasks.
 async fn health(State(common): State<Arc<Common>>) -> impl IntoResponse {
     match common.tasks.failed().len() {
         0 => (StatusCode::OK, Json(Health { failed_tasks: None, status: "healthy" })),

@@ -32,7 +32,8 @@ pub(super) fn check_host(headers: &HeaderMap, allowed: &[String]) -> Result<(), 
     Ok(())
 }
 
-/// An `Origin` must name the request's `Host`. The scheme may differ: a proxy can terminate TLS.
+/// Rejects cross-origin requests: an `Origin` header must match the request's `Host`. The scheme may differ, because a proxy can
+/// terminate TLS.
 pub(super) fn check_origin(headers: &HeaderMap) -> Result<(), HttpError> {
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());
     for origin in headers.get_all(header::ORIGIN) {

@@ -37,7 +37,7 @@ pub(super) struct Connection {
     pub(super) client: IpAddr,
     /// Whether the connection's local address is a loopback address.
     pub(super) is_loopback: bool,
-    /// Whether the connection exceeds `max.connections`, and is open only to return that error.
+    /// Whether the connection exceeds `max.connections`. Such a connection is kept open only to send an error response.
     pub(super) is_excess: bool,
 }
 
@@ -49,7 +49,7 @@ pub(crate) struct Handler {
     /// Limits concurrent request handlers. The connection limit does not, because a handler keeps running after its client disconnects.
     handlers: Arc<Semaphore>,
     timeout: Duration,
-    /// Connections and requests in progress.
+    /// Tracks the tasks of open connections and running requests, so that shutdown can wait for them.
     pub(super) tracker: TaskTracker,
 }
 

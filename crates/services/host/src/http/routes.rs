@@ -8,13 +8,13 @@ use axum::extract::DefaultBodyLimit;
 use crate::clients::Clients;
 use crate::service::Service;
 
-/// The paths of the host itself.
+/// The HTTP paths, such as the health check, that the host serves itself instead of routing them to a service.
 pub(super) const HEALTH: &str = "/health";
 pub(super) const METRICS: &str = "/metrics";
 pub(super) const PLATFORM: &str = "/platform";
 pub(super) const INDEX: &str = "/services";
 
-/// A started service.
+/// A started service, with its HTTP router and its Kafka clients.
 pub(crate) struct Mount {
     pub(super) service: Service,
     pub(super) router: Router,

@@ -27,7 +27,7 @@ const METADATA_LIFETIME: Duration = Duration::from_secs(600);
 /// How long a failed OIDC discovery is cached. Failures are cached because unauthenticated requests can trigger a discovery.
 const FAILURE_LIFETIME: Duration = Duration::from_secs(1);
 
-/// The discovery document.
+/// The OpenID Connect provider's discovery document: its issuer, endpoints and supported client authentication methods.
 #[derive(Deserialize)]
 pub(crate) struct Metadata {
     issuer: String,

@@ -1,4 +1,4 @@
-//! The node's side: starts the child process, restarts it with back-off, and stops it.
+//! Runs in the node and supervises the child process that hosts the services: starts it, restarts it with back-off, and stops it.
 //!
 //! The supervisor is a single thread that blocks while the child process runs. The child is killed whenever the node exits, even in a
 //! crash.

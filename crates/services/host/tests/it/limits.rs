@@ -1,4 +1,4 @@
-//! Guards against web pages, and the limits of requests.
+//! Tests that the services' HTTP server rejects cross-site browser requests and enforces its request limits.
 
 use std::io::{Read as _, Write as _};
 
@@ -57,7 +57,7 @@ fn abandoned_requests_count_against_the_limit() {
     wait_until("handlers without a client have filled the limit", || {
         let mut stream = connect(host.url());
         stream.write_all(b"GET /echo/never HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
-        // The client gives up on a request that has no response yet.
+        // Use a short read timeout, so that the client disconnects while the server is still handling its request.
         stream.set_read_timeout(Some(std::time::Duration::from_millis(100))).unwrap();
         let mut response = [0; 1_024];
         let length = stream.read(&mut response).unwrap_or(0);

@@ -1,4 +1,4 @@
-//! Paths, ports and the format of errors.
+//! Tests how the host routes HTTP requests to services by path and port, and the format of its error responses.
 
 use std::net::TcpListener;
 

@@ -1,4 +1,4 @@
-//! Authentication at the broker, ACLs, and TLS.
+//! Tests the service host's security: credentials verified by the broker, ACL checks, and TLS.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};

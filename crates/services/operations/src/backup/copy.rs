@@ -20,13 +20,13 @@ use crate::partition_log::{Fetched, FetchedBatch, PartitionLog, truncated};
 const PARTITIONS_AT_ONCE: usize = 16;
 const SAVE_INTERVAL_MS: u64 = 5_000;
 
-/// Offsets of a partition to copy.
+/// The backup of one partition's offset range, with the writer of its backup files.
 struct Job {
     name: TopicPartition,
     offsets: Range<i64>,
     /// When copying past the first open transaction, where a `read_committed` fetch would stop: the uncommitted transactions to skip.
     uncommitted: Option<Uncommitted>,
-    /// The end offset and the leader epoch of the last record in `writer`.
+    /// The offset after the last record that this job has written to the backup file, and that record's leader epoch.
     last_record: Option<(i64, i32)>,
     /// The leader epoch of the batch before `offsets`, or -1.
     last_epoch: i32,
@@ -226,7 +226,7 @@ fn is_repartition(name: &TopicPartition) -> bool {
     name.topic.ends_with("-repartition")
 }
 
-/// A consumer that belongs to no group, and never skips an offset by itself.
+/// Creates a `read_committed` consumer without a group and with `auto.offset.reset=none`, so that it never silently skips records.
 pub(super) fn consumer(runtime: &Runtime, client: &Properties) -> Result<Consumer> {
     let mut properties = client.clone();
     properties.remove("group.id");

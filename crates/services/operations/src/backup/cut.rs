@@ -1,4 +1,5 @@
-//! Takes a *cut*, the backup's consistency point: group offsets and end offsets, read while no transaction is committing.
+//! Finds the backup's consistency point, called a *cut*: committed group offsets and partition end offsets, all read while no transaction
+//! is committing.
 //!
 //! A commit writes its markers to the partitions one by one. If every producer's coordinator reports the same transaction in the same
 //! state before and after the offsets are read, and none is preparing a commit, then no commit marker was written in between. Each
@@ -29,7 +30,7 @@ const CONCURRENT_REQUESTS: usize = 64;
 pub(super) struct Cut {
     /// The last stable offsets, read before the consistency point. All transactions below them are complete at that point.
     pub stable_offsets: BTreeMap<TopicPartition, i64>,
-    /// High watermarks. Partitions that cannot be read are missing.
+    /// Each partition's high watermark at the backup's consistency point. Partitions whose offsets could not be read are omitted.
     pub end_offsets: BTreeMap<TopicPartition, i64>,
     /// Each group's committed offsets; `None` for a group that cannot be read.
     pub groups: BTreeMap<Group, Option<GroupOffsets>>,

@@ -11,7 +11,8 @@ use super::save::Run;
 use crate::inventory::partition;
 
 impl Run<'_> {
-    /// Updates `unreadable`, and adds a note for each range.
+    /// Finds the offset ranges that no in-sync replica has intact, stores them in `unreadable`, and adds a note about each to the backup
+    /// report.
     pub(super) async fn find_unreadable(&mut self) {
         match self.damage_of_sole_replicas().await {
             Ok(ranges) => self.unreadable = ranges,
@@ -56,7 +57,7 @@ impl Run<'_> {
         let gaps = ranges.map(|it| (it.offsets.start.max(skipped.start), it.offsets.end.min(skipped.end)));
         for (start, end) in Vec::from_iter(gaps.filter(|(start, end)| start < end)) {
             let known = &mut self.stored(name).gaps;
-            // Each run reads the offsets after the last record, and those after an open transaction, again.
+            // Skip gaps already recorded: each backup run rereads the offsets after the last record or after an open transaction.
             if !known.iter().any(|gap| gap.0 <= start && end <= gap.1) {
                 known.push((start, end));
                 self.manifest.unreported.insert(format!(

@@ -1,4 +1,4 @@
-//! The files of a backup.
+//! Reads and writes the files in a backup directory, including its manifest, progress file and lock file.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};

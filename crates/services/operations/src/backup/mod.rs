@@ -6,7 +6,7 @@
 //! topics/ID/PARTITION/OFFSET.log     committed records with their original offsets, as Kafka's record batches
 //! ```
 //!
-//! Files are never changed once a manifest names them, so an interrupted run leaves the previous backup whole.
+//! A backup's data files never change once a manifest lists them, so an interrupted run leaves the previous backup intact.
 
 pub(crate) mod cluster_state;
 pub(crate) mod commit_metadata;

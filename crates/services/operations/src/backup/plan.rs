@@ -246,7 +246,7 @@ fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
 fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'a Topic>> {
     let until_ms = options.until_ms.unwrap_or(i64::MAX);
     let mut chosen = BTreeMap::<&str, &Topic>::new();
-    // Earlier releases backed up the remote log metadata of Apache Kafka, which is valid only in its own cluster.
+    // Skip Apache Kafka's remote log metadata topic, which earlier releases backed up: it is valid only in its own cluster.
     let restorable = || manifest.topics.iter().filter(|topic| topic.name != METADATA_TOPIC);
     for topic in restorable() {
         if chosen.get(topic.name.as_str()).is_none_or(|old| was_replaced(old, topic, until_ms)) {

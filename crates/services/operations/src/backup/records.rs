@@ -149,7 +149,7 @@ impl RecordWriter {
         self.file.as_ref().is_some_and(|file| file.entry.bytes >= FILE_BYTES)
     }
 
-    /// Starts the sync of the open file, if there is one, and returns its description.
+    /// Finishes the open backup record file, if any, and starts syncing it to disk. Returns the file's metadata, including its SHA-256.
     pub(super) fn end_file(&mut self, backup: &BackupDirectory) -> Result<Option<RecordFile>> {
         let Some(mut open) = self.file.take() else { return Ok(None) };
         open.write(&self.packer.end())?;
@@ -176,7 +176,7 @@ impl OpenFile {
     }
 }
 
-/// Reads a file whose checksum is correct.
+/// Reads the record batches of a backup file whose checksum has been verified.
 pub(super) struct RecordReader {
     path: PathBuf,
     bytes: Vec<u8>,
@@ -214,7 +214,7 @@ impl RecordReader {
         Ok(Some(records))
     }
 
-    /// Adds the next batch to `buffer`, up to its first record after `until_ms`.
+    /// Copies the backup file's next batch to `buffer`, stopping before the first record with a timestamp after `until_ms`.
     pub(super) fn copy_batch(
         &mut self,
         buffer: &mut CopyBuffer,

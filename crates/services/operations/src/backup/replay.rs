@@ -63,7 +63,7 @@ pub(super) struct Replayer<'a> {
 struct Cursor {
     name: TopicPartition,
     target: Target,
-    /// The new offset of the next record.
+    /// The offset that the next restored record gets in the target partition.
     next: i64,
     is_renumbered: bool,
     /// The groups whose committed offsets still have to be translated to restored offsets, sorted by original offset, descending.
@@ -149,7 +149,7 @@ impl<'a> Replayer<'a> {
         self.await_deliveries(0).await
     }
 
-    /// Sends records that are not in the backup, and closes the producer.
+    /// Produces the additional `records`, which do not come from the backup, and closes the producer.
     pub(super) async fn finish(self, records: Vec<headwater_client::Record>) -> Result<()> {
         for record in records {
             self.producer.send(record).await?;

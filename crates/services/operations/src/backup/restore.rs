@@ -1,5 +1,5 @@
-//! Restores topics, groups, quotas and ACLs from a backup. Topics are exact copies (`exact.rs`) if all can be, and are renumbered
-//! otherwise (`replay.rs`).
+//! Restores topics, groups, quotas and ACLs from a backup. Records keep their original offsets (`exact.rs`) if that is possible for all
+//! topics; otherwise they are produced again with new offsets (`replay.rs`).
 //!
 //! During the restore, each topic has temporary settings under which the broker neither changes nor rejects records; its saved settings
 //! are applied at the end. A temporary consumer group stores each partition's starting offset, so that a repeated run knows which topics

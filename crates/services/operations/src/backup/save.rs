@@ -37,13 +37,13 @@ pub struct BackupReport {
     /// The number of records in the whole backup.
     pub records: u64,
     pub bytes: u64,
-    /// Topics that were deleted, created again or copied again, open transactions, and unreadable ranges.
+    /// Messages for the user about deleted, re-created or re-copied topics, open transactions, and unreadable offset ranges.
     pub notes: Vec<String>,
     /// Messages about data that is, or may be, missing from the backup.
     pub losses: Vec<String>,
 }
 
-/// Adds what is new in the named topics, or in all, to the backup in a directory.
+/// Incrementally backs up the topics in `only`, or all topics if it is empty, to the directory `root`.
 pub async fn backup(
     runtime: &Runtime,
     client: &Properties,
@@ -159,7 +159,8 @@ impl Run<'_> {
         self.failures.insert(format!("{name} was not copied: {cause}"));
     }
 
-    /// Runs one round of the backup, and returns any reasons why another is needed.
+    /// Runs one backup pass: reads a consistent set of offsets, and copies the records up to them. Returns the reasons, if any, why
+    /// another pass is needed.
     async fn round(
         &mut self,
         listing: &Listing,

@@ -80,8 +80,8 @@ async fn defaults(admin: &Admin) -> Result<Settings> {
     Ok(validated.flatten().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
-/// Enables a saved topic's tiering before it is filled, because its records may not fit on the disks. If the cluster refuses that,
-/// [`restore`] reports the omission.
+/// Enables tiered storage, if the backed-up topic had it, before the topic's records are restored, because they may not fit on the local
+/// disks. If the cluster rejects the setting, [`restore`] reports that later.
 pub(super) async fn enable_tiering(admin: &Admin, topic: &Topic) -> Result<()> {
     if !topic.settings.get(REMOTE_STORAGE).is_some_and(|it| it.eq_ignore_ascii_case("true")) {
         return Ok(());
@@ -100,8 +100,8 @@ pub(super) async fn enable_tiering(admin: &Admin, topic: &Topic) -> Result<()> {
     }
 }
 
-/// Afterwards the topic has exactly these settings, and those that describe it as a copy. A tiered topic stays tiered, because
-/// disabling that deletes its remote records.
+/// Replaces the topic's configuration overrides with `settings`, but keeps those that mark the topic as a copy. Tiered storage stays
+/// enabled, because disabling it deletes the remote records.
 pub(crate) async fn replace<'s>(
     admin: &Admin,
     topic: &str,

@@ -48,7 +48,8 @@ async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
         .collect())
 }
 
-/// The entries of [`PROTECTED_TOPICS`] at the first broker that responds. They include renamed state topics of the services.
+/// Reads the topic list in the broker setting [`PROTECTED_TOPICS`] from the first broker that responds. It includes services' state
+/// topics that have non-default names.
 async fn protected_topics(admin: &Admin) -> std::result::Result<Vec<String>, headwater_client::Error> {
     let brokers = admin.describe_cluster(false).await?.brokers;
     if brokers.is_empty() {
@@ -105,7 +106,7 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
 
 impl Run<'_> {
     fn is_wanted(&self, name: &String) -> bool {
-        // The topics of coordinators and of tiered storage belong to their cluster: they name its producer ids, topic ids and offsets.
+        // Do not back up coordinator or tiered storage topics: their producer ids, topic ids and offsets are cluster-specific.
         (self.only.is_empty() || self.only.contains(name))
             && !name.starts_with("__headwater")
             && name != METADATA_TOPIC

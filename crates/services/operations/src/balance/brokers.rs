@@ -57,7 +57,7 @@ impl Mean {
         (load.replicas as f64 - self.replicas, load.bytes as f64 - self.bytes)
     }
 
-    /// A surplus of replicas and bytes as fractions of the mean per broker.
+    /// Normalizes a broker's surplus of replicas and of bytes by dividing each by the mean per broker.
     fn scaled(self, (replicas, bytes): (f64, f64)) -> (f64, f64) {
         (replicas / self.replicas.max(1.0), bytes / self.bytes.max(MIN_BYTE_SCALE))
     }

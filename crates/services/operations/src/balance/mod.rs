@@ -54,7 +54,7 @@ pub struct Reassignment {
     pub partition: TopicPartition,
     pub from: Vec<i32>,
     pub to: Vec<i32>,
-    /// The size of one replica.
+    /// The size in bytes of one replica of the reassigned partition.
     pub bytes: u64,
 }
 
@@ -79,8 +79,8 @@ pub struct Plan {
     pub reassignments: Vec<Reassignment>,
     /// Partitions that keep their replicas, and whose preferred leader does not lead.
     pub elections: Vec<TopicPartition>,
-    /// Moves between log directories, only on brokers whose replicas stay, because the directory of a new replica is not known in
-    /// advance.
+    /// The planned replica moves between log directories. Only brokers that no reassignment affects get any, because a new replica's
+    /// directory is not known in advance.
     pub directory_moves: Vec<DirectoryMove>,
     /// Each broker's load before and after the reassignment.
     pub loads: BTreeMap<i32, (Load, Load)>,
@@ -152,7 +152,7 @@ impl Plan {
         self.reassignments.is_empty() && self.elections.is_empty() && self.directory_moves.is_empty()
     }
 
-    /// The number of new replicas, and their bytes.
+    /// Returns the number of new replicas that the balancing plan creates, and the total bytes to copy for them.
     pub fn copies(&self) -> (u64, u64) {
         let sizes = self.reassignments.iter().flat_map(|it| it.added().map(|_| it.bytes));
         sizes.fold((0, 0), |(count, sum), bytes| (count + 1, sum + bytes))

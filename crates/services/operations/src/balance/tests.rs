@@ -24,7 +24,7 @@ fn inventory(racks: &str, partitions: &[(u64, Vec<i32>)]) -> Inventory {
     Inventory { view, directories }
 }
 
-/// Partitions with three replicas, dealt out to the first `brokers` brokers in turn.
+/// Builds test partitions of the given sizes, each with three replicas assigned round-robin to the first `brokers` brokers.
 fn dealt(brokers: i32, sizes: impl IntoIterator<Item = u64>) -> Vec<(u64, Vec<i32>)> {
     (0..)
         .zip(sizes)
@@ -141,7 +141,7 @@ fn random_clusters_become_even_with_little_more_than_the_least_copying() {
     }
 }
 
-/// As [`inventory`], with a topic for each run of `count` partitions.
+/// Builds a test cluster like [`inventory`], but puts every `count` consecutive partitions into a separate topic.
 fn with_topics(racks: &str, partitions: &[(u64, Vec<i32>)], count: usize) -> Inventory {
     let mut cluster = inventory(racks, partitions);
     let renamed = |name: &TopicPartition| TopicPartition {

@@ -45,7 +45,7 @@ fn growth<'a>(facts: &Facts, name: &'a TopicPartition) -> Option<Growth<'a>> {
     }
     let bytes_per_day = records_per_day * bytes as f64 / records as f64;
     let limit = |name: &str| {
-        // A local retention of -2 means the total retention.
+        // Use a tiered topic's local retention, unless it is -2, which means that the topic's total retention applies.
         let local = settings.number(&format!("local.{name}")).filter(|it| settings.is_tiered() && *it != -2);
         local.or(settings.number(name)).filter(|it| *it >= 0).map(|it| it as f64)
     };

@@ -1,10 +1,11 @@
-//! Rules about producers and consumers.
+//! Diagnostic checks of producers and consumers, such as for hanging transactions, growing lag, large records and small batches.
 
 use headwater_health::words::{duration, number, size, things};
 
 use super::{Facts, Finding, word};
 
-/// `transaction.max.timeout.ms` by default: a transaction that no coordinator knows after this long will never end.
+/// How long a transaction that no coordinator knows must have been open to be reported as hanging: the default of
+/// `transaction.max.timeout.ms`.
 const HANGING_MS: i64 = 900_000;
 const LONG_TRANSACTION_MS: i64 = 300_000;
 /// The minimum time between measurements for checking lag growth. Consumers commit every five seconds by default, so a shorter interval

@@ -53,7 +53,7 @@ pub(super) struct Log {
     pub records_per_day: f64,
 }
 
-/// The newest batches of a topic's largest partition.
+/// Size statistics from a sample of a topic: the newest batches of its largest partition.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sample {
     pub batches: u64,
@@ -69,7 +69,7 @@ pub(super) struct Group {
     pub members: usize,
     /// Members of a stable group that have no partition.
     pub idle_members: usize,
-    /// The topics that are assigned to its members.
+    /// The topics that are assigned to the group's members.
     pub topics: Vec<String>,
     /// The group's lag in the later of the two offset samples that `headwater doctor` takes.
     pub lag: u64,
@@ -126,7 +126,7 @@ impl Facts {
         self.logs.get(partition).copied().unwrap_or_default()
     }
 
-    /// A command with the option that names this cluster.
+    /// Formats a command line for `program`, with `--bootstrap-server` set to this cluster.
     pub(super) fn command(&self, program: &str, arguments: &str) -> Option<String> {
         let servers = super::word(&self.bootstrap_servers);
         Some(format!("{program} --bootstrap-server {servers} {arguments}").trim_end().to_owned())

@@ -1,5 +1,5 @@
-//! Reads the facts from a cluster. It changes nothing, and reads record batches only to count them. It reads nothing from remote
-//! storage.
+//! Collects the cluster data that `headwater doctor` checks. It changes nothing, fetches record batches only to count them, and never
+//! reads from remote storage.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,7 +52,7 @@ struct OffsetSnapshot {
 /// The first of the two cluster measurements that `headwater doctor` takes. Comparing them detects growing consumer lag and very small
 /// producer batches.
 ///
-/// Partitions and groups that cannot be read are left out. Times are milliseconds since 1970.
+/// The `doctor` checks skip partitions and groups that cannot be read. Their timestamps are in milliseconds since 1970.
 pub struct Examination {
     inventory: Inventory,
     unknown: Vec<Unknown>,

@@ -1,4 +1,4 @@
-//! Rules about records that replicas have lost.
+//! The `headwater doctor` checks for records that are missing or corrupt on replicas.
 
 use headwater_health::words::{size, things};
 

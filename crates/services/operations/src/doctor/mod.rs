@@ -22,7 +22,7 @@ pub use self::gather::Examination;
 /// A problem found in the cluster, with evidence and advice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// The name of the rule, for scripts.
+    /// The name of the diagnostic check that found the problem, as an identifier for scripts.
     pub check: &'static str,
     /// A heading that states the problem.
     pub title: String,

@@ -11,7 +11,7 @@ use crate::inventory::{Inventory, LogDirectory, TopicSettings, partition};
 const GIB: u64 = 1 << 30;
 const DAY_MS: i64 = 86_400_000;
 
-/// Three brokers, and a busy topic whose retention has been reached.
+/// Builds the diagnostic input for a healthy test cluster: three brokers, and a busy topic that has reached its retention limit.
 fn healthy() -> Facts {
     let replicas: [&[i32]; 3] = [&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]];
     let view = View::sample("vvv", &replicas.repeat(4));

@@ -38,7 +38,7 @@ pub use self::verify::Comparison;
 use crate::error::{Error, Result};
 use crate::exact::PartitionLog;
 
-/// How often topics, settings and groups are read.
+/// How often the mirror refreshes its view of the topics, their settings and the consumer groups.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 const IDLE_INTERVAL: Duration = Duration::from_millis(200);
 /// The number of partitions mirrored concurrently. It bounds memory: each holds one Fetch response and its copy.
@@ -68,7 +68,7 @@ pub struct MirrorStatus {
     pub caught_up: bool,
     /// Whether all topics have switched over.
     pub promoted: bool,
-    /// Topics that are stopped until the user acts.
+    /// Messages for the failures that stop a topic, or the schemas, from being mirrored until the user intervenes.
     pub failures: BTreeSet<String>,
     /// The messages of transient errors, which the mirror retries without user action.
     pub outages: BTreeSet<String>,
@@ -129,7 +129,8 @@ impl<'a> Mirror<'a> {
         })
     }
 
-    /// Mirrors until `report` breaks, and returns the last status. Outages are reported and retried.
+    /// Mirrors continuously, passing each status to `report`, until that callback returns `Break`. Returns the last status. Outages are
+    /// reported and retried.
     pub async fn run(
         &mut self,
         mut report: impl FnMut(&MirrorStatus) -> ControlFlow<()>,

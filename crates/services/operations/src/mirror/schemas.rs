@@ -1,6 +1,7 @@
 //! Merges the source's Schema Registry into a target whose `_schemas` has its own records, and so cannot be an exact copy.
 //!
-//! The switch-over appends the records that the target lacks. Schemas keep their ids and versions, and the target's do not change.
+//! When a migration switches to the target cluster, it appends the `_schemas` records that the target lacks. The source's schemas keep
+//! their ids and versions, and the target's existing schemas do not change.
 
 use std::collections::BTreeMap;
 

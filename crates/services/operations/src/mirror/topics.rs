@@ -71,7 +71,8 @@ async fn describe(
     Ok((topics, others))
 }
 
-/// Notes on copies that are less durable than their source topics, because they have the target's defaults.
+/// Warns of mirrored topics that are less durable than their source topics, because they use the target cluster's default replication
+/// factor or `min.insync.replicas`.
 fn durability_notes(
     sources: &BTreeMap<String, Described>,
     targets: &BTreeMap<String, Described>,

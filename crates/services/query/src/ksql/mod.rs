@@ -24,7 +24,7 @@ pub(crate) enum ErrorBody<'a> {
     Generic { error_code: u32, message: &'a str },
     #[serde(rename = "statement_error")]
     Statement {
-        /// The serialized results of the earlier statements.
+        /// The JSON results of the request's statements that ran before the failed one.
         entities: Vec<Value>,
         error_code: u32,
         message: &'a str,
@@ -77,7 +77,7 @@ pub(crate) struct ServerInfo {
     pub version: &'static str,
 }
 
-/// `GET /healthcheck`.
+/// The response body of the ksqlDB-compatible `GET /healthcheck` endpoint.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Health {
@@ -100,14 +100,14 @@ pub(crate) struct HealthCheck {
     pub is_healthy: bool,
 }
 
-/// `GET /status`.
+/// The response body of ksqlDB's `GET /status`: the status of each submitted statement, by command id.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct CommandStatuses {
     pub command_statuses: BTreeMap<String, &'static str>,
 }
 
-/// `GET /status/ID`.
+/// The execution status of a SQL statement, as `GET /status/ID` returns it.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct CommandStatus {
@@ -139,6 +139,6 @@ pub(crate) struct InsertAck {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
     pub seq: usize,
-    /// `ok` or `error`.
+    /// Whether `/inserts-stream` inserted the row: `ok` or `error`.
     pub status: &'static str,
 }

@@ -1,4 +1,4 @@
-//! From a persistent query to a running instance of the Streams library.
+//! Configures and starts the Streams application that executes a persistent SQL query.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -169,7 +169,7 @@ pub(super) async fn start(
         .set("processing.guarantee", guarantee(server, query))
         .set("application.server", context.advertised_address())
         .state_dir(context.state_directory().await.map_err(QueryError::temporary)?)
-        // Dead letters go only to the topic for which the query's creator was authorized.
+        // Use the dead-letter topic from the query's stored properties, the only one for which its creator was authorized.
         .bad_records(
             dead_letter_topic(&query.properties)
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),

@@ -30,7 +30,7 @@ SELECT * FROM orders EMIT CHANGES;                        new records, until Ctr
 CREATE TABLE sales AS SELECT item, COUNT(*) FROM orders GROUP BY item;
 RUN SCRIPT 'file';  exit";
 
-/// Where the shell connects, and how it prints.
+/// The SQL shell's settings: the service URL and credentials, the initial variables, and the output format.
 pub struct Shell {
     /// The service's URL.
     pub url: String,
@@ -75,7 +75,7 @@ impl From<io::Error> for ScriptExit {
 struct Session<'a> {
     shell: &'a Shell,
     connection: Connection,
-    /// The next request, with the session's properties and variables.
+    /// The request that the shell reuses for each SQL statement. It carries the session's properties and variables.
     request: Statements,
 }
 

@@ -1,4 +1,4 @@
-//! ASSERT TOPIC and ASSERT SCHEMA, with which a script waits for what another program creates.
+//! Executes ASSERT TOPIC and ASSERT SCHEMA, which let a SQL script wait for a topic or schema that another program creates.
 
 use std::time::Duration;
 

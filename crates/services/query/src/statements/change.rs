@@ -29,7 +29,7 @@ const MAX_ATTEMPTS: usize = 20;
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
 const SETTLE_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The id under which `/status` knows a statement.
+/// Builds a statement's ksqlDB command id, with which clients look up its status at `/status`.
 fn command_id(statement: &Statement) -> String {
     let of = |kind: &SourceKind| if *kind == SourceKind::Table { "table" } else { "stream" };
     let all = |id: &Option<String>| id.clone().unwrap_or_else(|| "ALL".to_owned());
@@ -147,7 +147,8 @@ impl Execution<'_> {
         Ok(())
     }
 
-    /// Queries run as the services' principal, so starting, changing or stopping one needs the rights that running it would need.
+    /// Checks that the caller has the ACLs to run each query that the statement starts, changes or stops. The check is needed because
+    /// queries run as the services' principal, not as the caller.
     async fn authorize(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         let mut needed: Vec<(AclOperation, &str)> = Vec::new();
         needed.extend(prepared.delete_topic.as_deref().map(|topic| (AclOperation::Delete, topic)));
@@ -192,7 +193,8 @@ impl Execution<'_> {
         Ok(())
     }
 
-    /// Creates the resources that must exist before the command takes effect. They remain if the command then fails.
+    /// Registers the schemas and creates the topics that a catalog change needs before it is applied. They are not removed if the change
+    /// then fails.
     async fn prepare(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         if let Some(query) = prepared.command.query() {
             check_dead_letter_topic(self.call, query).await?;

@@ -43,7 +43,7 @@ fn list<T, const N: usize>(output: &mut Output, items: &[T], titles: [&str; N], 
     table(output, &titles, items.iter().map(|item| row(item).into()).collect());
 }
 
-/// Lines of `label: value`, without those that have no value.
+/// Outputs one `label: value` line for each entry, skipping entries with an empty value.
 fn facts(output: &mut Output, facts: &[(&str, String)]) {
     let lines =
         facts.iter().filter(|(_, value)| !value.is_empty()).map(|(label, value)| format!("{label}: {value}"));

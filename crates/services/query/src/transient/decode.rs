@@ -11,7 +11,8 @@ use super::input_record;
 use crate::failure::{Failure, Result};
 use crate::server::cores;
 
-/// One thread merges the partitions and runs the query's other stages, so more decoders would wait for it.
+/// The maximum number of record decoding threads per query. More would only wait for the single thread that merges the partitions and
+/// runs the query's other stages.
 const MAX_THREADS: usize = 8;
 
 /// A decoding task. It returns the rows decoded from a chunk, and the records left over once the memory limit was reached.

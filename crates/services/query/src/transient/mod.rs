@@ -1,4 +1,5 @@
-//! Queries whose rows go to their caller. They run in memory, without a group or internal topics.
+//! Transient queries, which return their rows to the client instead of writing them to a topic. They run in memory, without a consumer
+//! group or internal topics.
 //!
 //! [`Query::select`] and [`Query::print`] validate a query and determine the offsets to read before the response starts, so that a
 //! rejected query gets an HTTP error status.

@@ -85,7 +85,8 @@ async fn forward<T: DeserializeOwned>(
     serde_json::from_value(body).ok()
 }
 
-/// A table whose query runs on this server. Its methods return `None` if a partition is being restored or moved.
+/// Serves pull queries from the state store of a table whose persistent query runs on this server. Its methods return `None` if a
+/// partition is being restored or moved.
 #[derive(Clone)]
 pub(super) struct Table {
     name: String,

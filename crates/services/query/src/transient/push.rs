@@ -110,7 +110,7 @@ impl Push {
         let mut warn_at = Instant::now();
         while !run.is_done() && scan.fill().await? {
             scan.report_gap(host)?;
-            // Joined sources have the lower indexes, so at equal times a table's row comes before the record that looks it up.
+            // Merge by time, then input index. Joined sources have lower indexes, so on a tie a table row precedes the lookup of it.
             let records = block_in_place(|| {
                 scan.merge(|it| (run.merge_time(input_of(it), &input_record(it)), input_of(it)))
             });

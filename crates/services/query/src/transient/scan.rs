@@ -141,12 +141,12 @@ impl Scan {
         })
     }
 
-    /// The number of offsets that the scan has fetched so far, summed over its partitions.
+    /// The number of offsets fetched within the scan's offset ranges, summed over its partitions.
     pub(super) fn offsets_read(&self) -> u64 {
         self.parts.values().map(|part| (part.position.min(part.range.end) - part.range.start) as u64).sum()
     }
 
-    /// The next records, which may be none; `None` at the end.
+    /// Returns the scan's next records, merged by timestamp. The list may be empty; `None` means that the scan has ended.
     pub(super) async fn next(&mut self) -> Result<Option<Vec<SharedRecord>>> {
         Ok(self.fill().await?.then(|| self.merge(|it| it.record().timestamp())))
     }
@@ -226,7 +226,7 @@ impl Scan {
         Ok(())
     }
 
-    /// Fetches what [`Scan::merge`] needs. Returns false at the end.
+    /// Fetches more records into the partition buffers that [`Scan::merge`] reads. Returns false when the scan has no records left.
     pub(super) async fn fill(&mut self) -> Result<bool> {
         if self.follows && Instant::now() >= self.discover_at {
             self.discover().await?;
@@ -298,7 +298,8 @@ impl Scan {
         }
     }
 
-    /// Takes buffered records in merge order, until an unfetched record could come next.
+    /// Merges the partitions' buffered records in the given `order` and returns the next ones. Within the memory limit, it stops where a
+    /// record that is not fetched yet could come first.
     pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(&SharedRecord) -> T) -> Vec<SharedRecord> {
         let mut parts: Vec<&mut Part> = self.parts.values_mut().collect();
         let head =
@@ -384,7 +385,7 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
 
 /// Determines whether a topic's keys are partitioned by murmur2, by sampling its oldest and newest records.
 pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlacement> {
-    // Missing READ permission is not an error here: EXPLAIN does not need it, and CREATE is rejected later.
+    // Without READ permission, skip the sampling instead of failing: EXPLAIN does not need it, and CREATE is rejected later.
     if !call.caller.may(AclOperation::Read, headwater_host::Resource::Topic(topic)).await? {
         return Ok(KeyPlacement::Unknown);
     }

@@ -1,4 +1,4 @@
-//! A backlog gives the same result as live processing.
+//! Tests that SQL queries give the same results for a backlog of old records as for records that arrive live.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! Statements about connectors, against a server with the responses of a Java worker.
+//! Tests of the SQL statements that manage connectors, against a mock server that responds like a Java Connect worker.
 
 use axum::Router;
 use axum::http::{Method, StatusCode, Uri};

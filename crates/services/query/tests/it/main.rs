@@ -1,4 +1,4 @@
-//! The service in front of a broker in this process.
+//! Integration tests of the SQL service against an in-process broker.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,4 @@
-//! The layouts of requests and responses.
+//! Tests that the SQL service's REST requests and responses have ksqlDB's format.
 
 use serde_json::json;
 

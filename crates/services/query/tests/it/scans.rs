@@ -1,4 +1,4 @@
-//! The order of a scan, and records that are deleted before it reads them.
+//! Tests the order in which SQL queries read a topic's records, and how they report records that are deleted before they are read.
 
 use headwater_client::shared::SharedProducer;
 use headwater_client::{PartitionIndex, Record, TopicPartition};
@@ -15,7 +15,7 @@ fn records_that_several_threads_decode_keep_the_order_of_their_timestamps() {
     it.produce(
         (0..COUNT).map(|n| Record { timestamp: Some(start + n), ..record("s", n / 7 % 3, json!({"v": n})) }),
     );
-    // The rows are so wide that a chunk of records is decoded in several steps.
+    // Add 40 columns, so that the decoded rows are large and each chunk of records must be decoded in several steps.
     let columns: String = (0..40).map(|n| format!(", c{n} INT")).collect();
     it.run(&format!("CREATE STREAM s (v INT{columns}) WITH (kafka_topic='s', value_format='JSON');"));
     let expected: Vec<_> = (0..COUNT).filter(|n| n % 10 > 0).map(|n| format!("[{n}]")).collect();

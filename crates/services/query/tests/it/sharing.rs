@@ -1,4 +1,4 @@
-//! Persistent queries share threads, but not their failures.
+//! Tests that a persistent query keeps running when another query on the same thread fails, ends or waits.
 
 use std::io::{ErrorKind, Read as _};
 use std::net::TcpListener;

@@ -133,7 +133,7 @@ impl<'a> Client<'a> {
         body
     }
 
-    /// The rows of a query that ends, on one line.
+    /// Runs a bounded query through `/query-stream`, and returns its result rows joined by spaces.
     #[track_caller]
     pub fn rows(&self, query: &str) -> String {
         let reply = self.post("/sql/query-stream", query);
@@ -154,7 +154,7 @@ impl<'a> Client<'a> {
 }
 
 impl Reply<'_> {
-    /// `None` at the end.
+    /// Reads the next line of the HTTP response body; `None` at the end of the body.
     pub fn line(&mut self) -> Option<String> {
         while !self.unread.contains(&b'\n') {
             let frame = self

@@ -1,4 +1,4 @@
-//! History and push queries, and their limits.
+//! Tests of transient SQL queries and their limits: one-time queries over stored records (history queries) and push queries.
 
 use headwater_client::Record;
 use serde_json::{Value, json};

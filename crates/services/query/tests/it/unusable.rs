@@ -1,4 +1,4 @@
-//! Records that are unreadable, late or too large, or that overflow a sum.
+//! Tests how SQL queries handle records that are unreadable, late or too large, or that overflow a sum.
 
 use headwater_client::Record;
 use serde_json::json;

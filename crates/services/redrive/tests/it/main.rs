@@ -1,4 +1,5 @@
-//! Redrives against a broker in this process. `conformance/scenarios/errors` kills the command, and has the letters of other programs.
+//! Tests of resending dead-letter records, against an in-process broker. `conformance/scenarios/errors` also tests killing the command,
+//! and dead letters written by other programs.
 #![allow(clippy::unwrap_used)]
 
 use std::num::NonZeroU32;

@@ -1,4 +1,4 @@
-//! From Avro records to values.
+//! Deserializes Avro records into Connect values.
 
 use headwater_connect_data::{
     ConnectError, Logical, Result, Schema, SchemaAndValue, SchemaType, Struct, Value, decimal_from_bytes,

@@ -1,4 +1,4 @@
-//! From an Avro schema to a Connect schema, and to the layout of its records.
+//! Converts an Avro schema to a Connect schema, together with the binary layout needed to decode its records.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ pub(super) enum Layout {
     Record(Vec<Node>),
     /// A union of one type, or of one type and null.
     Nullable(Vec<Node>),
-    /// Any other union: a struct with a field for each branch that is not null.
+    /// An Avro union of several non-null types, which maps to a Connect struct with one field for each non-null branch.
     Union(Vec<(Option<usize>, Node)>),
 }
 

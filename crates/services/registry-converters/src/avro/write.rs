@@ -108,7 +108,7 @@ impl Types<'_> {
             .with("connect.type", narrow_type))
     }
 
-    /// The name of a struct's record type, and whether it is new.
+    /// The Avro record name for a Connect struct schema, and whether this is the record type's first occurrence in the generated schema.
     fn record_name(&mut self, schema: &Schema) -> Result<(String, bool)> {
         let same = self
             .records

@@ -1,4 +1,4 @@
-//! From JSON records to values.
+//! Converts JSON records to Connect values according to their JSON Schema.
 
 use std::collections::BTreeMap;
 

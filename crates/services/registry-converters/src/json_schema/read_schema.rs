@@ -14,7 +14,7 @@ pub(super) struct Mapper<'a> {
     pub documents: &'a BTreeMap<String, Value>,
     pub options: &'a Options,
     pub expansion: Expansion,
-    /// Whether `json::read` cannot read the schema's records.
+    /// Whether records of this schema need the slower fallback reader, because `json::read` cannot decode them.
     pub needs_slow_reader: bool,
 }
 

@@ -13,7 +13,7 @@ use crate::document::Expansion;
 use crate::settings::Options;
 use crate::wire::{malformed, out_of_range, undecodable};
 
-/// Bounds the digits that a decimal can expand to.
+/// The largest absolute scale accepted for a Protobuf decimal. It bounds the number of digits that the decimal can expand to.
 const MAX_SCALE: u32 = 20_000;
 
 /// Reads the records of one Protobuf message type.
@@ -42,7 +42,8 @@ fn untagged(value: Raw<'_>) -> Occurrence<'_> {
     Occurrence { number: 0, wire_type: WireType::Delimited, value }
 }
 
-/// The fields of a message in their order on the wire. The occurrences of a message are merged.
+/// Reads a Protobuf message's fields in wire order. If the message occurs several times, the fields of all occurrences are concatenated,
+/// which merges them.
 fn fields<'a>(occurrences: &[Occurrence<'a>]) -> Result<Vec<Occurrence<'a>>> {
     let mut fields = Vec::new();
     for occurrence in occurrences {

@@ -34,7 +34,7 @@ pub(super) struct Slot {
     pub label: ProtobufLabel,
     pub node: Node,
     pub index: usize,
-    /// For a member of a oneof that is a struct of its own, its index there.
+    /// If the Protobuf field belongs to a oneof that maps to a nested Connect struct, the field's index in that struct.
     pub index_in_oneof: Option<usize>,
     pub oneof: Option<usize>,
 }

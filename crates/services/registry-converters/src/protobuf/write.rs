@@ -162,7 +162,7 @@ fn is_wrapped(schema: &Schema, options: &Options) -> bool {
         && schema.schema_type().is_primitive()
 }
 
-/// Appends a record of [`schema_text`]'s first message.
+/// Serializes a Connect value to `out` as Protobuf, using the first message type of the schema that [`schema_text`] generates.
 pub(crate) fn write(out: &mut Vec<u8>, schema: &Schema, value: &Value, options: &Options) -> Result<()> {
     match checked(value, schema, options)? {
         Value::Struct(fields) => (1..).zip(fields.iter()).try_for_each(|(number, (field, value))| {

@@ -1,5 +1,5 @@
-//! The converters against a real registry. Records are checked and made by `headwater-schema`'s codecs, which are themselves
-//! compared with Confluent's serializers.
+//! Tests the Connect converters against a running schema registry. Test records are encoded and verified with `headwater-schema`'s
+//! codecs, which other tests compare with Confluent's serializers.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,4 +1,4 @@
-//! From Connect to each format, and back.
+//! Round-trip tests that convert Connect data to each schema registry format and back.
 
 use headwater_connect_data::{ErrorKind, Schema, SchemaAndValue, SchemaBuilder, SchemaType, json};
 use headwater_serdes::{Part, SchemaText, Version, block_on};

@@ -18,7 +18,8 @@ use crate::failure::Failure;
 /// upgraded clusters can differ.
 const STRICT_SETTING: &str = "headwater.acl.strict.subjects";
 
-/// A kind of change to a subject.
+/// The kind of change that a request makes to a subject (register, configure or delete), which determines the ACL operation that it
+/// needs.
 #[derive(Clone, Copy)]
 pub(super) enum Change {
     Register,
@@ -130,7 +131,7 @@ impl Call {
     }
 }
 
-/// Authorization of changes.
+/// Authorization checks for REST requests that modify the Schema Registry.
 impl Call {
     pub(super) async fn require_change(&self, change: Change, scope: &Subject) -> Result<(), Failure> {
         if scope.is_context() {

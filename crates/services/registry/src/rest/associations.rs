@@ -1,4 +1,4 @@
-//! `GET /associations/…`.
+//! The Schema Registry's `GET /associations/…` endpoints, which list the associations between subjects and resources.
 
 use headwater_subjects::AssociationFilter;
 

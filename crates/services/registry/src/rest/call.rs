@@ -1,4 +1,5 @@
-//! What every handler gets: the request's parameters and body, its caller, and the ways to read, write and respond.
+//! The request context of the Schema Registry's REST handlers: parameters, body and authenticated user, with helpers to read and write
+//! the registry and to respond.
 
 use std::sync::Arc;
 
@@ -153,7 +154,8 @@ impl Call {
         Ok(self.instance.store().await?.refreshed().await)
     }
 
-    /// Looks up immutable data, such as a schema id. A broker is contacted only if `query` finds nothing locally.
+    /// Looks up immutable registry data, such as a schema id, in the local state. Only if `query` finds nothing is the state refreshed
+    /// from the broker and queried again.
     pub(super) async fn find<T>(
         &self,
         query: impl Fn(&Registry) -> Result<T, Error>,

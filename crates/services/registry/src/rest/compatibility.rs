@@ -1,4 +1,4 @@
-//! `/compatibility`.
+//! The Schema Registry's `/compatibility` endpoints, which check a schema against a subject's registered versions.
 
 use headwater_subjects::response::CompatibilityResult;
 use headwater_subjects::{ErrorCode, SchemaRequest};

@@ -8,7 +8,8 @@ use super::call::Call;
 use crate::failure::Failure;
 
 impl Call {
-    /// Applies `format` and `referenceFormat`. The GUID stays that of the stored form.
+    /// Reformats a schema and its references as the query parameters `format` and `referenceFormat` request. The schema keeps the GUID of
+    /// its stored form.
     pub(super) async fn formatted(&self, state: &Arc<Registry>, mut entry: Entry) -> Result<Entry, Failure> {
         entry.guid();
         if let Some(format) = self.query("format").filter(|format| !format.trim().is_empty()) {

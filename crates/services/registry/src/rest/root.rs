@@ -1,4 +1,4 @@
-//! `/`, `/contexts` and `/v1/metadata`.
+//! The schema registry's REST handlers for `/`, `/contexts` and `/v1/metadata`.
 
 use axum::http::StatusCode;
 use axum::response::IntoResponse;

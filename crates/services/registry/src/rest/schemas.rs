@@ -1,4 +1,4 @@
-//! `/schemas`.
+//! The Schema Registry's `/schemas` endpoints, which list schemas and schema types, and look up schemas by id.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! `/subjects`.
+//! The handlers of the Schema Registry's `/subjects` REST endpoints.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! The recordings of Confluent's registry in `testdata/`.
+//! Compares this registry with the REST responses and `_schemas` records in `testdata/`, which were recorded from Confluent Schema
+//! Registry.
 
 use headwater_client::shared::LogEntry;
 use headwater_test_broker::TestBroker;
@@ -55,7 +56,8 @@ fn replay(registry: &Instance, exchange: &Value) -> crate::support::Reply {
     )
 }
 
-/// Exchanges where Headwater differs on purpose.
+/// Whether the recorded request with this path is excluded from the comparison, because Headwater's response differs from Confluent's on
+/// purpose.
 fn is_excepted(path: &str) -> bool {
     // For a subject with a control character, Confluent returns Jetty's HTML error page. For the subject `rs`, its community edition
     // silently drops rule sets. Both cases have their own tests.

@@ -1,4 +1,4 @@
-//! Kafka's ACLs decide who reads and changes schemas, also when a write is forwarded.
+//! Tests that Kafka ACLs control who may read and change schemas, including writes that are forwarded to the registry's leader.
 
 use headwater_client::config::properties;
 use headwater_client::messages::create_acls_request::{AclCreation, CreateAclsRequest};
@@ -16,7 +16,8 @@ const ADMIN: &str = "YWRtaW46YQ==";
 const WRITER: &str = "d3JpdGVyOnc=";
 const READER: &str = "cmVhZGVyOnI=";
 
-/// `writer` may write the topics whose names begin with `orders`, and `reader` may read them.
+/// Starts a test broker with SASL and ACLs. The user `writer` may write the topics with the prefix `orders`, and the user `reader` may
+/// read them.
 fn secured() -> (TestBroker, Options) {
     let broker = TestBroker::builder()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")

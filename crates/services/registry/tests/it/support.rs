@@ -1,4 +1,4 @@
-//! Instances of the registry, and an HTTP client.
+//! Test helpers that start Schema Registry instances and send HTTP requests to them.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;

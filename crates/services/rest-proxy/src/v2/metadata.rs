@@ -1,4 +1,4 @@
-//! Brokers, topics and partitions.
+//! The REST Proxy's v2 endpoints that list and describe brokers, topics and partitions.
 
 use std::collections::BTreeMap;
 

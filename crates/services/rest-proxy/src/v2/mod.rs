@@ -1,4 +1,4 @@
-//! The routes of API v2.
+//! The HTTP routes of the REST Proxy's v2 API: cluster metadata, producing, and consumer instances.
 
 mod consumers;
 mod metadata;

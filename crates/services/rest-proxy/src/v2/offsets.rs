@@ -84,7 +84,7 @@ pub(super) async fn seek_to_end(call: Call, path: InstancePath, body: Bytes) -> 
     let partitions = partitions_in(&body)?;
     let mut instance = lock(&call, path).await?;
     instance.consumer.seek_to_end(&partitions).await?;
-    // The end is looked up now, so that records which are written after the response are not skipped.
+    // Resolve the end offsets now, not at the next poll, so that records written after the response are not skipped.
     for partition in &partitions {
         instance.consumer.position(partition).await?;
     }

@@ -1,4 +1,4 @@
-//! `GET …/records`.
+//! The REST Proxy v2 endpoint `GET …/records`, which returns the next records of a consumer instance.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The proxy and a registry in front of a broker.
+//! Integration tests of the REST Proxy, with a Schema Registry and an in-process broker.
 #![allow(clippy::unwrap_used)]
 
 mod security;

@@ -1,4 +1,4 @@
-//! The JSON and the paths of the REST API.
+//! The JSON request and response bodies, and the URL paths, of the schema registry's REST API.
 
 use headwater_schema::SchemaType;
 use serde::Deserialize;

@@ -60,7 +60,7 @@ impl Builder {
         self
     }
 
-    /// Sets many settings.
+    /// Adds all of `properties` to the registry client's settings, replacing earlier values with the same names.
     pub fn properties(mut self, properties: &Properties) -> Self {
         self.properties.extend(properties.clone());
         self

@@ -67,7 +67,8 @@ struct ErrorBody {
 }
 
 impl Http {
-    /// The body of a successful response. Dropping the future ends the request.
+    /// Sends a request to the schema registry, with retries, and returns the body of a successful response. Dropping the future cancels
+    /// the request.
     pub async fn send(
         self: &Arc<Self>,
         threads: &Arc<Semaphore>,

@@ -59,7 +59,7 @@ pub struct Registration {
 pub enum Version {
     /// The newest version that is not deleted.
     Latest,
-    /// Versions count from 1.
+    /// A specific version number of the subject. The first version is 1.
     Number(i32),
 }
 

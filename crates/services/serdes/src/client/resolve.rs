@@ -1,4 +1,4 @@
-//! From an id or a text to a parsed schema: fetches its references, and caches the result.
+//! Resolves a schema id or schema text to a parsed schema, fetching the schemas that it references and caching the result.
 //!
 //! Schema ids are unique only within a registry context, and a record does not include its context. Lookups by id therefore pass the
 //! subject, from which the registry determines the context.

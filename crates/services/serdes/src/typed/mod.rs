@@ -47,7 +47,7 @@ mod sealed {
     pub trait Mapping: Send + Sync {
         type Value;
 
-        /// Appends a record of the type's own schema.
+        /// Serializes `value` to `out` with the Rust type's own schema, whose codec is `own`.
         fn write(&self, own: &RecordCodec, value: &Self::Value, out: &mut Vec<u8>) -> Result<()>;
 
         /// Deserializes a record into the Rust type. `schema` is the record's writer schema, and `writer` is its codec.
@@ -192,7 +192,7 @@ impl<M: Mapping> Serde<M> {
         self.changed(|settings| settings.strategy = strategy)
     }
 
-    /// Where records name their schema; by default in a prefix.
+    /// Sets where serialized records carry their schema id: in a header or, by default, in a prefix of the payload.
     #[must_use]
     pub fn id_placement(self, placement: IdPlacement) -> Self {
         self.changed(|settings| settings.placement = placement)
@@ -343,7 +343,8 @@ impl<M: Mapping> Serde<M> {
         known.find(|it| it.part == field.part && it.topic == field.topic).map(|it| &it.bytes)
     }
 
-    /// The topic and record part (key or value) for a call through the blocking traits.
+    /// Builds the serialization context for the synchronous serializer and deserializer traits: the topic, and whether this serde handles
+    /// keys or values.
     fn field<'a>(&self, topic: &'a str) -> Field<'a> {
         Field::new(topic, if self.settings.is_for_keys { Part::Key } else { Part::Value })
     }

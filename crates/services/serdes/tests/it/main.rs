@@ -1,4 +1,4 @@
-//! The serdes against a real registry in front of a real broker.
+//! Integration tests of the serializers and deserializers against an in-process Schema Registry and broker.
 
 #![allow(clippy::unwrap_used)]
 

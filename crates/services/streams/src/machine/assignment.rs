@@ -44,7 +44,7 @@ pub(crate) fn add_tasks(
     }
 }
 
-/// The tasks of one role, for a request.
+/// Lists the assigned tasks that have `role`, such as active or standby, grouped by subtopology for a StreamsGroupHeartbeat request.
 pub(crate) fn task_ids(assignment: &Assignment, role: Role) -> Vec<TaskIds> {
     let mut partitions: BTreeMap<usize, Vec<i32>> = BTreeMap::new();
     for (task, _) in assignment.iter().filter(|(_, its_role)| *its_role == role) {
@@ -61,7 +61,7 @@ pub(crate) fn task_ids(assignment: &Assignment, role: Role) -> Vec<TaskIds> {
 pub struct Endpoint {
     /// A host name or an IP address.
     pub host: String,
-    /// The port.
+    /// The port part of the instance's advertised `application.server` address.
     pub port: u16,
 }
 
@@ -90,7 +90,7 @@ pub(crate) struct Hosts {
     pub(crate) standbys: Vec<Endpoint>,
 }
 
-/// Hosts by input topic and partition.
+/// The application instances that host the active and standby tasks of each input topic partition.
 pub(crate) type HostMap = BTreeMap<(String, i32), Hosts>;
 
 pub(crate) fn host_map(members: &[EndpointToPartitions]) -> HostMap {

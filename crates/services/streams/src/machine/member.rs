@@ -52,7 +52,7 @@ enum Phase {
     Ended(Option<Error>),
 }
 
-/// The next action that the group member's state machine requests.
+/// What the streams group member must do next: send a heartbeat, leave or describe the group, wait, or stop.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Step {
     Heartbeat(Box<StreamsGroupHeartbeatRequest>),

@@ -30,7 +30,7 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Location {
-    /// The partition.
+    /// The state store partition that holds the queried key.
     pub partition: i32,
     /// The instance with the active task, if it advertises an endpoint.
     pub active: Option<Endpoint>,
@@ -70,8 +70,8 @@ impl StoreReader {
         &self.spec
     }
 
-    /// Reads this instance only, and does not wait. A query of a key fails if the key is elsewhere; other queries cover the partitions
-    /// that are here.
+    /// Restricts queries to this instance's local stores, without waiting for unavailable partitions. A key lookup fails if another
+    /// instance has the key; other queries cover only the local partitions.
     #[must_use]
     pub fn local(self) -> StoreReader {
         StoreReader { is_local: true, ..self }
@@ -89,7 +89,8 @@ impl StoreReader {
         StoreReader { partition: Some(partition), ..self }
     }
 
-    /// Where a key is, for an application that routes queries itself.
+    /// Finds a key's partition and the instances that host its active and standby tasks, for an application that routes interactive
+    /// queries itself.
     ///
     /// # Errors
     /// [`ErrorKind::Unavailable`] until the input topics exist, and [`ErrorKind::Config`] for a global table, which is everywhere.
@@ -228,7 +229,8 @@ impl StoreReader {
         }
     }
 
-    /// Tries this instance, the active task's instance, and then those of the standbys.
+    /// Queries one store partition locally. After a temporary error, tries the instance with the active task, and then, if allowed, those
+    /// with standby tasks.
     async fn query_partition(&self, request: &Request) -> Result<Vec<Entry>> {
         let mut outcome = local::execute(&self.instance, request);
         let Hosts { active, standbys } = self.hosts(request.partition);

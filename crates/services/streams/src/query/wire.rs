@@ -22,7 +22,7 @@ pub enum Query {
         /// The serialized key to look up.
         key: Vec<u8>,
     },
-    /// Entries of a key-value store.
+    /// A query for the entries of a key-value store whose keys are within a range.
     Range {
         /// The smallest key, inclusive.
         from: Option<Vec<u8>>,

@@ -1,4 +1,4 @@
-//! How much of its changelog a store contains.
+//! State store checkpoints, which record the changelog offsets from which a store's restoration must resume.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub(crate) struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// The topic id, then partition and offset for each partition, all big-endian.
+    /// Appends the encoded checkpoint to `out`: the topic id, then each partition's index and offset, all big-endian.
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         out.extend(self.topic_id.to_bytes());
         for (partition, offset) in &self.offsets {

@@ -313,7 +313,7 @@ impl Disk {
         Ok(true)
     }
 
-    /// Every key and value, in hexadecimal.
+    /// Formats every key and value in the state database as hexadecimal, one entry per line.
     #[cfg(test)]
     pub(super) fn dump(&self) -> String {
         let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();

@@ -175,7 +175,7 @@ impl State {
         Some((Arc::clone(&slot.store), slot.status?))
     }
 
-    /// The checkpoints of all stores, held or not.
+    /// Returns the changelog checkpoint of every local state store, whether or not a stream thread is using it.
     pub(crate) fn checkpoints(&self) -> Vec<(StoreId, Checkpoint)> {
         lock(&self.registry).slots.iter().map(|(id, slot)| (id.clone(), slot.store.checkpoint())).collect()
     }

@@ -71,7 +71,8 @@ impl SharedDatabase {
         SharedDatabase { state_dir: state_dir.to_owned(), opened: Mutex::default() }
     }
 
-    /// Opens an application's keyspace. An unreadable one is deleted.
+    /// Opens a streams application's keyspace in the shared state database. An unreadable keyspace is deleted and recreated empty, so
+    /// that its state is restored.
     pub(super) fn open(&self, application_id: &str) -> Result<(Arc<Disk>, Vec<ExistingStore>)> {
         self.with_unused(application_id, |opened| {
             let mut outcome = Disk::open(&opened.database, application_id);

@@ -202,7 +202,7 @@ fn applications_in_a_shared_database_have_their_own_stores() {
     drop(running);
     database.delete("deleted").unwrap();
     drop(database);
-    // The second start also replays the journal into the keyspaces that the first has created.
+    // Reopen the database twice: the second open replays its journal into keyspaces that the first open has created.
     for _ in 0..2 {
         let database = SharedDatabase::new(&directory.0);
         let found = ["new", "deleted", "kept", "app"].map(|it| read(open(&database, it).unwrap()));

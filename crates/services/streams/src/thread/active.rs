@@ -283,7 +283,7 @@ impl ActiveTask {
         Ok(())
     }
 
-    /// One turn of the task. Returns whether it has consumed any records.
+    /// Processes the task's buffered records for one scheduling turn. Returns whether any were consumed.
     pub(super) async fn run_turn(
         &mut self,
         instance: &Instance,

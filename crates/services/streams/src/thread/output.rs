@@ -1,4 +1,4 @@
-//! Sends what tasks emit, and commits it together with their input offsets.
+//! Produces the output records of a stream thread's tasks, and commits them together with the tasks' input offsets.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::Future;
@@ -73,7 +73,7 @@ pub(super) struct Output<'p> {
     turn: u32,
 }
 
-/// The records of one topic in one call of [`Output::send`].
+/// The output records for one topic, grouped by partition during one call of [`Output::send`].
 struct TopicRecords<'a> {
     first: &'a OutputRecord<'a>,
     partition_count: i32,
@@ -192,7 +192,7 @@ pub(super) struct Deliveries {
 }
 
 impl Deliveries {
-    /// The oldest delivery, if it has completed.
+    /// If the oldest pending producer send has completed, removes it and returns its result. Never waits.
     pub(super) fn pop_completed(
         &mut self,
     ) -> Option<(headwater_client::Result<RecordMetadata>, Option<usize>)> {

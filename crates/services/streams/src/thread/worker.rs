@@ -129,7 +129,7 @@ impl Worker {
         }
     }
 
-    /// Processes until a commit is due, and commits.
+    /// Processes input records until a commit is due, then commits their output and offsets. Aborts if processing fails.
     pub(super) async fn run_until_commit(&mut self, mut output: Output<'_>) -> Result<()> {
         let prepared = match self.process(&mut output).await {
             Ok(()) => self.prepare_commit(&mut output).await,

@@ -1,4 +1,4 @@
-//! Applications against a broker in this process, and against a simulated cluster.
+//! Integration tests that run stream processing applications against an in-process broker and against a simulated cluster.
 
 #![allow(clippy::unwrap_used)]
 

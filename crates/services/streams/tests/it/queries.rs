@@ -1,4 +1,4 @@
-//! Queries of local and remote stores.
+//! Tests of interactive queries against state stores on the local instance and on other instances.
 
 use headwater_client::Record;
 use headwater_streams::prelude::*;

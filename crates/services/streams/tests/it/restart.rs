@@ -1,4 +1,4 @@
-//! What an instance restores after a restart or a failover.
+//! Tests which changelog records a Streams instance restores into its state stores after a restart or a failover.
 
 use headwater_client::Record;
 use headwater_streams::TaskState;

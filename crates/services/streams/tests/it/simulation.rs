@@ -231,7 +231,7 @@ impl World {
                 self.machines[index].state = SimulatedState::new(Uuid(self.random.next_u64().into()));
                 self.start_instance(index);
             }
-            // Dropping the handle closes the instance.
+            // Shut down the streams instance by dropping its handle.
             4 => drop(self.machines[index].running.take()),
             5 if self.sim.is_running(node) => self.sim.set_frozen(node, true),
             _ => self.brokers.iter().for_each(|it| self.sim.set_direction(it.node(), node, false)),

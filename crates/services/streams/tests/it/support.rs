@@ -1,4 +1,4 @@
-//! A broker, a state directory, and ways to write, read and wait.
+//! Helpers for the streams tests: a test broker with a state directory, and functions to produce, consume and wait for results.
 
 use std::time::{Duration, Instant};
 
@@ -103,7 +103,7 @@ impl Cluster {
         self.write(lines.iter().map(|line| Record::new("lines", *line).with_key(*line))).await;
     }
 
-    /// At least the first `count` committed records of a topic.
+    /// Consumes a topic from the beginning with `read_committed` until at least `count` records have arrived, and returns them.
     pub async fn read(&self, topic: &str, count: usize) -> Vec<OwnedRecord> {
         let builder = SharedConsumer::builder(self.broker.bootstrap_servers());
         let mut consumer =

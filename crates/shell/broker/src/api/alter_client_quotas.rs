@@ -1,6 +1,6 @@
 //! AlterClientQuotas (key 49), versions 0 and 1: changes the quotas of users, client ids and IP addresses.
 //!
-//! v1 flexible.
+//! Version 1 uses the flexible encoding (compact types and tagged fields).
 //!
 //! This handler resolves host names; the controller then validates and applies the quota changes (`alter_client_quotas.rs` in
 //! `headwater_controller`).

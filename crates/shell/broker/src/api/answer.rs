@@ -20,7 +20,7 @@ pub struct Encoded {
     pub gaps: Vec<Gap>,
     /// Counts of the error codes in the response.
     pub errors: ErrorTally,
-    /// The position of `throttle_time_ms` in `bytes`.
+    /// The byte position of the `throttle_time_ms` field in the encoded response, if it has that field.
     pub throttle_time_at: Option<usize>,
 }
 

@@ -33,7 +33,7 @@ impl AuditedRequest {
         Some(Self { log: Arc::clone(log), peer: Rc::clone(peer), changes: Some(changes) })
     }
 
-    /// Records the outcome when the reply is ready.
+    /// Wraps a request's reply so that its outcome is written to the audit log once the response is ready.
     pub(super) fn observe(mut self, reply: Reply) -> Reply {
         match reply {
             Reply::Now(response) => Reply::Now(self.complete(response)),

@@ -1,4 +1,4 @@
-//! BrokerHeartbeat (key 63), versions 0–2: a broker is alive, or wants to stop.
+//! BrokerHeartbeat (key 63), versions 0–2: a broker renews its session with the controller, or requests a controlled shutdown.
 //!
 //! Version 1 adds the offline log directories, and version 2 the cordoned ones (KIP-1066).
 //!

@@ -1,6 +1,7 @@
-//! BrokerRegistration (key 62), versions 0–4: a broker has started.
+//! BrokerRegistration (key 62), versions 0–4: a broker registers with the controller at startup and receives its broker epoch.
 //!
-//! v1 migration from ZooKeeper, which is rejected · v2 log directories · v3 previous broker epoch · v4 feature ranges may begin at 0.
+//! Version 1 adds migration from ZooKeeper, which is rejected. Version 2 adds the log directories, and version 3 the previous broker
+//! epoch. From version 4, supported feature ranges may begin at level 0.
 //!
 //! The active controller processes this request; the logic is in `register_broker.rs` of `headwater_controller`.
 

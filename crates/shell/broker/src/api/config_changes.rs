@@ -27,7 +27,7 @@ pub(super) struct Key {
     pub value: Option<String>,
 }
 
-/// A resource of a request.
+/// One resource in an AlterConfigs or IncrementalAlterConfigs request, with the setting changes requested for it.
 #[derive(Clone, Debug)]
 pub(super) struct ResourceChange {
     pub kind: ResourceType,
@@ -52,7 +52,7 @@ fn invalid_config(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidConfig, message)
 }
 
-/// The result for each resource, or `None` if the controller must decide.
+/// Validates and authorizes configuration changes. Returns each resource's result, or `None` if its change must go to the controller.
 pub(super) fn prepare(
     request: &ControllerRequest<'_>,
     style: AlterKind,

@@ -1,6 +1,7 @@
 //! CreateAcls (key 30), versions 1 to 3 (`AclApis.handleCreateAcls`).
 //!
-//! The controller decides (`headwater_controller`, `create_acls.rs`) on the ACLs that pass validation here.
+//! This handler validates the ACLs and passes the valid ones to the controller, which creates them (`headwater_controller`,
+//! `create_acls.rs`).
 
 use headwater_base::ErrorCode;
 use headwater_base::acl::{

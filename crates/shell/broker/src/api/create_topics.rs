@@ -3,8 +3,8 @@
 //! Version 4 accepts −1 for the default partition count and replication factor. Version 5 returns the topic configuration. From version 6
 //! the controller mutation quota can reject the request (KIP-599). Version 7 returns topic ids.
 //!
-//! The controller decides (`headwater_controller`, `create_topics.rs`). The response is sent once the topics are committed and this
-//! node serves them.
+//! The controller validates and creates the topics (`headwater_controller`, `create_topics.rs`). The response is sent once the topics are
+//! committed and this node serves them.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::OfClient;

@@ -2,8 +2,8 @@
 //!
 //! Version 5 adds error messages, and lets the controller mutation quota reject the request (KIP-599). Version 6 can delete topics by id.
 //!
-//! The controller decides (`headwater_controller`, `delete_topics.rs`). When the response is sent, this node no longer serves the
-//! topics, and their directories have been renamed.
+//! The controller validates and performs the deletion (`headwater_controller`, `delete_topics.rs`). When the response is sent, this node
+//! no longer serves the topics, and their directories have been renamed.
 
 use headwater_base::{AclOperation, ErrorCode, Resource, Uuid};
 use headwater_controller::{ApiError, DeleteTopics, OfClient};

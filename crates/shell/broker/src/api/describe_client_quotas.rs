@@ -1,6 +1,6 @@
 //! DescribeClientQuotas (key 48), versions 0 and 1 (`ClientQuotasImage.describe`).
 //!
-//! v1 flexible.
+//! Version 1 of DescribeClientQuotas adds flexible encoding.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,7 @@
 //! DescribeGroups (key 15), versions 0–6: classic groups with their members.
 //!
-//! v3 authorized operations · v4 static members · v6 an unknown group is an error with a message (KIP-1043).
+//! DescribeGroups version 3 adds authorized operations, and 4 static members. From version 6, an unknown group gets an error with a
+//! message (KIP-1043).
 
 use std::rc::Rc;
 use std::sync::Arc;

@@ -1,6 +1,7 @@
 //! DescribeLogDirs (key 35), versions 1–5: the replicas in the node's log directories (KIP-113).
 //!
-//! v2 flexible · v3 top-level error · v4 total and usable bytes (KIP-827) · v5 cordoned directories (KIP-1066).
+//! Version 2 is the first flexible version. Version 3 adds a top-level error code, version 4 the total and usable bytes (KIP-827), and
+//! version 5 whether a directory is cordoned (KIP-1066).
 //!
 //! The sizes of idle logs are read from disk, so the work runs on the directories' background threads.
 //!

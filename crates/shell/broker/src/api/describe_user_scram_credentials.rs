@@ -36,7 +36,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Kafka repeats the authorization error for each user, without the user name.
+/// Builds the response for an unauthorized client. As in Kafka, it repeats the authorization error for each requested user, without the
+/// user name.
 fn unauthorized(message: &DescribeUserScramCredentialsRequest) -> DescribeUserScramCredentialsResponse {
     let error_code = Resource::Cluster.authorization_error().code();
     let result = DescribeUserScramCredentialsResult { error_code, ..Default::default() };

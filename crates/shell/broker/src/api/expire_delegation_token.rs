@@ -1,6 +1,7 @@
 //! ExpireDelegationToken (key 40), versions 1 and 2 (KIP-48): expires a token now or changes its expiry time.
 //!
-//! Allowed for the owner and the renewers, regardless of ACLs. The controller decides (`headwater_controller`, `delegation_tokens.rs`).
+//! The token's owner and renewers may send this request, regardless of ACLs. The controller validates and applies it
+//! (`delegation_tokens.rs` in `headwater_controller`).
 
 use headwater_base::ErrorCode;
 use headwater_controller::{ExpireDelegationToken, TokenChange};

@@ -150,7 +150,7 @@ fn leader(broker: &Broker, listener: &str, topic: &str, index: Option<i32>) -> O
 /// The error code and message for an invalid key. Kafka has three key types: group, transaction and, from version 6, share partition.
 fn refusal(version: i16, key_type: i8) -> (ErrorCode, &'static str) {
     match key_type {
-        // From version 4 on, Kafka sets no message for an invalid share key.
+        // From FindCoordinator version 4 on, return no error message for an invalid share partition key, as Kafka does.
         SHARE if version >= 4 => (ErrorCode::InvalidRequest, ""),
         _ => (ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message()),
     }

@@ -1,6 +1,6 @@
 //! Heartbeat (key 12), versions 0–4: keeps a classic group member's session alive and reports a rebalance.
 //!
-//! v3 static members.
+//! Version 3 adds `group.instance.id` for static membership.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
@@ -22,7 +22,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.later(async move {
         let error = match asked.await {
             Ok(error) => error,
-            // Heartbeats succeed while the coordinator loads; the member rejoins if the group is lost (`handleOperationException`).
+            // Report success while the coordinator loads (Kafka's `handleOperationException`). If the group is lost, members rejoin.
             Err(ErrorCode::CoordinatorLoadInProgress) => ErrorCode::None,
             Err(error) => error,
         };

@@ -1,6 +1,6 @@
 //! IncrementalAlterConfigs (key 44), versions 0–1.
 //!
-//! v1 is flexible.
+//! Version 1 uses the flexible encoding (compact types and tagged fields).
 //!
 //! This broker validates the request first (`config_changes.rs`), and the controller decides the rest (`headwater_controller`,
 //! `incremental_alter_configs.rs`). The response is sent once the change is committed and applied on this node.

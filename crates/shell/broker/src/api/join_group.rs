@@ -1,7 +1,7 @@
 //! JoinGroup (key 11), versions 0–9: a member joins the next generation of a classic group.
 //!
-//! v1 rebalance timeout · v4 members without an id are given one first (KIP-394) · v5 static members · v7 protocol type in the response
-//! · v8 reasons (KIP-800) · v9 a static leader need not assign again (KIP-814).
+//! JoinGroup version 1 adds the rebalance timeout, 4 requires new members to rejoin with an assigned id (KIP-394), 5 adds static members,
+//! 7 the protocol type in the response, 8 the reason for joining (KIP-800), and 9 lets a static leader skip the assignment (KIP-814).
 //!
 //! The JoinGroup response is delayed until the new generation begins (`classic/join.rs` in `headwater_group`). As in Kafka, later
 //! responses on the connection wait for it.

@@ -1,6 +1,6 @@
 //! ListGroups (key 16), versions 0–5: the groups that this broker coordinates, as far as the client may describe them.
 //!
-//! v4 filter by group state · v5 filter by group type.
+//! ListGroups version 4 adds a filter by group state, and version 5 a filter by group type.
 
 use std::rc::Rc;
 

@@ -75,12 +75,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// What a request needs to know about the remote log of a tiered partition.
+/// The result of the remote storage lookup that a ListOffsets request needs for a tiered partition.
 #[derive(Clone, Copy)]
 enum Tiered {
     /// The result of a timestamp search in both tiers.
     Searched(Result<TimestampMatch, ErrorCode>),
-    /// The first offset that has not been copied.
+    /// The first offset that has not been copied to remote storage.
     End(Offset),
 }
 
@@ -108,7 +108,7 @@ async fn look_up_tiered(
                     continue;
                 }
             };
-            // A duplicate partition gets an error, so it is searched only once.
+            // Search each partition only once. A partition that the request lists twice gets an error anyway.
             if results.insert(partition.id, Tiered::Searched(Ok(None))).is_none() {
                 searches.push(async move {
                     (partition.id, Tiered::Searched(remote.search(&partition, query, timeout).await))

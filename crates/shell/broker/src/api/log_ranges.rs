@@ -9,7 +9,8 @@ use headwater_runtime::Runtime;
 
 use crate::request::{Piece, Response};
 
-/// Ranges up to this size are copied into the response, which saves a system call and lets partitions share a packet.
+/// Log file ranges up to this size are copied into the response buffer instead of being sent from the file, which saves a system call and
+/// lets partitions share a packet.
 const COPY_BYTES: u64 = 32 * 1024;
 /// The most bytes copied per response. Otherwise thousands of small ranges would hold all of `fetch.max.bytes` in memory.
 pub(super) const COPY_ALL_BYTES: u64 = 4 * 1024 * 1024;

@@ -153,7 +153,7 @@ enum RequestedTopics<'a> {
     All,
     Names(BTreeSet<&'a str>),
     Ids(BTreeSet<Uuid>),
-    /// Topic ids or a null name, in a version whose response cannot encode them.
+    /// The Metadata request has topic ids or a null topic name, but the response of its version cannot encode them.
     Invalid,
 }
 
@@ -318,7 +318,7 @@ pub(super) fn offline(partition: &Partition, image: &Image, listener: &str) -> V
     partition.replicas.iter().filter(|id| !online(id)).map(|id| id.0).collect()
 }
 
-/// Node ids as plain integers.
+/// Converts node ids to the plain integers used in responses.
 pub(super) fn ids(nodes: &[NodeId]) -> Vec<i32> {
     nodes.iter().map(|id| id.0).collect()
 }
@@ -333,7 +333,8 @@ mod tests {
 
     use super::*;
 
-    /// Partition 0 is only on broker 1; partition 1 is also on broker 2, which is not registered.
+    /// Builds a metadata image with a topic whose partition 0 is only on broker 1, and whose partition 1 is also on the unregistered
+    /// broker 2.
     fn image() -> Image {
         let end_point = BrokerEndpoint { name: "OPEN".to_owned(), ..BrokerEndpoint::default() };
         let partition = |partition_id, replicas: &[i32]| PartitionRecord {
@@ -362,7 +363,7 @@ mod tests {
         delta.apply(Provenance::default()).0
     }
 
-    /// Error, leader and replicas of each partition.
+    /// Returns each partition's error code, leader and replicas from the test topic's Metadata response for this listener and version.
     fn seen(listener: &str, version: i16) -> Vec<(ErrorCode, i32, Vec<i32>)> {
         let image = image();
         let topic = image.topics.by_name("t").expect("the topic");

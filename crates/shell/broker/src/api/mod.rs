@@ -1,7 +1,7 @@
 //! Request handlers. Each API key has one file, which defines its [`Row`] in the dispatch table.
 //!
-//! [`ROWS`] determines which keys are advertised, in which versions, on which listeners, and with which handlers. A key without a row
-//! is not advertised, and a request for it closes the connection.
+//! The dispatch table [`ROWS`] determines which API keys are advertised, in which versions, on which listeners, and with which handlers.
+//! An API key that is not in the table is not advertised, and a request for it closes the connection.
 //!
 //! A handler borrows the request frame and must not block. It returns the response or a future of it. Work that it starts before
 //! returning (an append, a queued operation) happens in request order.
@@ -115,12 +115,13 @@ pub use answer::{Answer, ResponseEncoder};
 pub enum Server {
     /// The node's broker role serves the listener.
     Broker(Arc<Broker>),
-    /// The controller. The node may lack the broker role, or its broker may not have started yet.
+    /// The listener's requests are handled by the node's controller role. The node may lack the broker role, or its broker may not have
+    /// started yet.
     Controller(Arc<SharedServer>),
 }
 
 impl Server {
-    /// The state that both roles share.
+    /// The node state that the broker and controller roles share.
     #[must_use]
     pub fn shared(&self) -> &Arc<SharedServer> {
         match self {
@@ -147,7 +148,7 @@ type Handle<B> = fn(&Request<'_, B>, &mut [u8]) -> Result<Reply, Close>;
 pub enum ApiHandler {
     /// The broker handles the API with its partitions, groups and sessions. A controller listener does not serve it.
     Broker(for<'a> fn(&Request<'a>, &mut [u8]) -> Result<Reply, Close>),
-    /// The active controller. A broker forwards the request to it and relays the response.
+    /// The active controller handles the API. A broker forwards the request to it and relays the response.
     Controller(Handle<NoBroker>),
     /// Brokers and controllers both handle the request locally, with the same handler.
     Both(Handle<NoBroker>),
@@ -177,7 +178,7 @@ pub struct Close(pub String);
 /// An entry of the dispatch table: a supported API key and its handler.
 pub struct Row {
     pub key: ApiKey,
-    /// The responsible role and the handler.
+    /// The API's handler, and whether it runs on brokers or on controllers.
     pub decides: ApiHandler,
 }
 
@@ -298,7 +299,7 @@ impl Row {
 /// A request header. It is decoded once, when the frame is complete, and passed along with the request.
 #[derive(Clone, Debug)]
 pub struct RequestHeader {
-    /// The API, its version and the correlation id.
+    /// The header fields that are needed to encode the response: API key, API version and correlation id.
     pub answerer: ResponseEncoder,
     pub client_id: Option<String>,
 }
@@ -334,7 +335,7 @@ pub struct Request<'a, B = &'a Arc<Broker>> {
     /// The API version of the request and the response.
     pub version: i16,
     pub client_id: Option<String>,
-    /// Encodes the response.
+    /// The encoder for this request's response, which holds the API key, version and correlation id.
     pub answerer: ResponseEncoder,
 }
 
@@ -346,7 +347,7 @@ pub struct NoBroker;
 pub type ControllerRequest<'a> = Request<'a, NoBroker>;
 
 impl<B> Request<'_, B> {
-    /// Reads the body.
+    /// Decodes the request body as the message `M`, in the request's API version.
     ///
     /// # Errors
     /// A malformed body closes the connection, as in Kafka.
@@ -354,7 +355,7 @@ impl<B> Request<'_, B> {
         M::decode_message(&mut Reader::new(body), self.version).map_err(|error| self.malformed(error))
     }
 
-    /// The quotas of the client; `None` if no client has one.
+    /// Returns the quotas that apply to this request's user and client id; `None` if no client quotas are configured at all.
     #[must_use]
     pub fn limits(&self) -> Option<Arc<ClientLimits>> {
         let user = &self.peer.principal.name;

@@ -1,6 +1,7 @@
 //! Produce (key 0), versions 3–13; advertised from 0, or librdkafka would not compress (KAFKA-18659).
 //!
-//! v5 log start offset · v8 errors per record · v9 flexible · v10 current leader · v13 topic ids instead of names.
+//! Produce version 5 adds the log start offset, 8 per-record errors, 9 flexible encoding and 10 the current leader; 13 replaces topic
+//! names with ids.
 //!
 //! With acks=1 the response is sent once the leader's log has the batch; with acks=all once it is durable (or, in memory mode, as in
 //! Kafka). With acks=0 there is no response, and a failure closes the connection.

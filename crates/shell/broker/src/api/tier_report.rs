@@ -10,7 +10,8 @@ use super::integrity_report::{entry, section};
 use crate::broker::Broker;
 use crate::tier_state::TierState;
 
-/// The sections of the report. It may wait for the disk, but not for the object store.
+/// Builds the broker's tiered storage report as DescribeLogDirs results: local sizes, remote sizes, copy lag and problems. May block on
+/// the disk, but not on the object store.
 pub(super) fn sections(broker: &Broker, partitions: &[Arc<Partition>]) -> Vec<DescribeLogDirsResult> {
     let (mut local, mut remote, mut lag) = (Vec::new(), Vec::new(), Vec::new());
     let mut sections = Vec::new();

@@ -1,10 +1,10 @@
 //! UpdateFeatures (key 57), versions 0–2 (KIP-584).
 //!
-//! v0 has `allow_downgrade`, which Kafka ignores · v1 upgrade types and `validate_only` · v2 has no per-feature results, because the
-//! update is atomic.
+//! Version 0 has `allow_downgrade`, which Kafka ignores. Version 1 adds upgrade types and `validate_only`. Version 2 has no per-feature
+//! results, because the update is atomic.
 //!
-//! The controller decides (`headwater_controller`, `update_features.rs`). When the response is sent, this node's ApiVersions reports
-//! the new levels.
+//! The controller validates and applies the feature update (`headwater_controller`, `update_features.rs`). When the response is sent,
+//! this node's ApiVersions reports the new levels.
 
 use headwater_base::AclOperation;
 use headwater_controller::{ApiError, UpdateFeatures};

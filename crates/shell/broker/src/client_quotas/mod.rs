@@ -28,7 +28,7 @@ use crate::quorum::Subscriber;
 use addresses::AddressRates;
 pub use meter::{ClientMeter, QuotaUsage};
 
-/// The number of meters from which idle ones are removed.
+/// The number of per-client quota usage trackers at which idle ones start to be removed.
 const SWEEP_FROM: usize = 1_000;
 
 /// Identifies a quota's usage meter by quota type, user and client id. Either the user or the client id may be empty.
@@ -47,7 +47,7 @@ pub struct ClientQuotas {
     meters: Mutex<BTreeMap<MeterKey, Arc<ClientMeter>>>,
 }
 
-/// The limits of one client; it may have none of them.
+/// The produce, fetch and request quotas of one client, each of which is optional.
 #[derive(Debug, Default)]
 pub struct ClientLimits {
     /// The `producer_byte_rate` quota.

@@ -20,7 +20,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(10);
 /// How long a load measurement stays valid.
 const BELIEVED_FOR: Duration = Duration::from_millis(100);
 
-/// The load and migration state of a core.
+/// A CPU core's measured load, and the connection migrations that it has started.
 #[derive(Debug, Default)]
 struct Core {
     /// The time of the last measurement, in nanoseconds of the runtime's clock, and the thread's CPU time at that point.

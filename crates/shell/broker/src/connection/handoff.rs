@@ -9,7 +9,7 @@ use crate::request::Peer;
 use crate::tls::Tls;
 
 pub struct ConnectionHandoff {
-    /// The socket.
+    /// The socket of the connection that is being handed to another thread.
     pub(super) incoming: Incoming,
     pub(super) peer: Peer,
     /// The destination core.

@@ -12,7 +12,8 @@ use std::cell::RefCell;
 /// memory.
 pub const SCRATCH_BYTES: usize = 64 * 1024;
 
-/// How many bytes are read into the scratch buffer after a large frame.
+/// How many bytes of the next request are read into the scratch buffer after a large request, so that the rest can go directly into a
+/// dedicated buffer.
 pub const BEGINNING_BYTES: usize = 512;
 
 /// Whether a frame of `len` bytes gets a dedicated buffer: it fills the scratch buffer, or the previous frame was as large and arrived
@@ -28,7 +29,7 @@ thread_local! {
     static FREE: RefCell<Vec<Vec<u8>>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Buffers that a core keeps for reuse, and the largest that it keeps.
+/// The maximum number of request frame buffers that each core keeps for reuse. The next constant limits the size of a kept buffer.
 const FREE_BUFFERS: usize = 8;
 const FREE_BUFFER_BYTES: usize = 2 * 1024 * 1024;
 
@@ -75,7 +76,7 @@ pub enum Head {
     Nothing,
     /// A complete frame of this many bytes follows the length prefix.
     Whole(usize),
-    /// A frame of this many bytes is announced, and not whole yet.
+    /// The length prefix announces a frame of this many bytes, but not all of them have arrived.
     Partial(usize),
 }
 

@@ -90,7 +90,7 @@ impl Ended {
     }
 }
 
-/// A connection's state.
+/// An accepted connection: its transport, TLS and SASL progress, request reader and response queue.
 pub struct Connection {
     transport: Transport,
     /// The server, broker or controller, that handles this connection's requests.
@@ -368,7 +368,7 @@ impl Connection {
         self.clock = self.read_at;
     }
 
-    /// Starts every complete request in `bytes`, and keeps the rest.
+    /// Starts handling each complete request frame in `bytes`, unless reading is paused, and buffers the remaining bytes for later.
     fn serve(&mut self, bytes: &mut [u8]) -> Result<(), Ended> {
         let mut at = 0;
         while self.may_read() {
@@ -419,7 +419,7 @@ impl Connection {
             .then(|| format!("no authentication within {} s", LOGIN_TIME.as_secs()))
     }
 
-    /// Starts one request.
+    /// Decodes one received request frame and starts handling it, as a SASL step if the connection is still authenticating.
     fn start(&mut self, frame: &mut [u8]) -> Result<(), Ended> {
         let refused = |Close(why)| Ended::Refused(why);
         if let Some((login, _)) = self.login.as_mut().filter(|(login, _)| login.is_bare()) {

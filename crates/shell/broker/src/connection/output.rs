@@ -13,7 +13,7 @@ pub struct Output {
     /// The bytes already written from the first piece, if it is a buffer.
     written: usize,
     pending: u64,
-    /// All bytes that were ever queued.
+    /// The total number of bytes queued for sending on this connection, including those already sent.
     queued: u64,
 }
 

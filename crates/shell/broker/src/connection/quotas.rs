@@ -67,7 +67,7 @@ const MAX_HELD: usize = 1_000;
 /// The rejection of a new connection.
 #[derive(Debug)]
 pub struct NotAdmitted {
-    /// The reason, for the log.
+    /// Why the connection was rejected, as text for the broker's log.
     pub why: String,
     /// How long to hold the connection before closing it, so that the peer does not reconnect immediately.
     pub held: Option<(Duration, HeldConnection)>,

@@ -1,6 +1,6 @@
 //! Reading requests from the transport: whole frames out of a core's scratch buffer, large ones into a buffer of their own.
 //!
-//! [`input`](super::input) has the rules for which frame gets which buffer.
+//! The [`input`](super::input) module decides whether a request is read into the core's shared buffer or into a dedicated one.
 
 use std::io;
 use std::pin::Pin;
@@ -24,7 +24,7 @@ enum LargeFrameState {
 
 /// The result of a read from the transport.
 pub(super) enum Read<T> {
-    /// Data was read.
+    /// The read from the connection returned data.
     Throughput(T),
     /// No data was read, but the read can be retried immediately.
     Again,
@@ -38,7 +38,7 @@ pub(super) enum Read<T> {
 pub(super) enum NextFrame {
     /// A complete request frame of this length is available.
     Whole(usize),
-    /// The beginning of a frame of this length, which needs a dedicated buffer.
+    /// The buffered bytes begin a request frame of this length, which is so large that it needs a dedicated buffer.
     LargeFrameState(usize),
     /// More bytes must be read: either the frame's size is not known yet, or the frame is incomplete and small enough for the scratch
     /// buffer.
@@ -47,7 +47,7 @@ pub(super) enum NextFrame {
 
 /// The progress of reading a large frame.
 pub(super) enum LargeFrame {
-    /// This many more bytes were read.
+    /// This many more bytes of a large request frame were read, but the frame is still incomplete.
     Part(usize),
     /// The complete frame, its memory reservation (released on drop), and the size of the last read.
     Whole(Vec<u8>, Reservation, usize),
@@ -73,7 +73,7 @@ impl RequestReader {
         self.large.is_some()
     }
 
-    /// The unhandled bytes, for the handoff to another core.
+    /// Returns the bytes that were read from the connection but not yet handled, so that they can move to another core with it.
     pub(super) fn into_unread(self) -> Vec<u8> {
         self.unread
     }
@@ -116,7 +116,7 @@ impl RequestReader {
         self.large = Some(LargeFrameState::Reserving { len, reserving });
     }
 
-    /// Saves the unhandled bytes.
+    /// Buffers the received bytes that have not been processed as requests yet, replacing the previously buffered ones.
     pub(super) fn keep(&mut self, rest: &[u8]) {
         self.unread.clear();
         self.unread.extend_from_slice(rest);

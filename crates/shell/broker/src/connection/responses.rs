@@ -62,7 +62,7 @@ impl ResponseQueue {
         self.delay.is_some()
     }
 
-    /// Whether the client has to wait before it is read again.
+    /// Whether the connection is muted for throttling, so that no further requests are read from it yet.
     pub(super) fn is_muted(&self) -> bool {
         self.mute.is_some()
     }

@@ -63,7 +63,7 @@ async fn body(client: &Stream) -> Vec<u8> {
     body
 }
 
-/// The correlation id of the next response.
+/// Reads the next response from the test client's socket and returns its correlation id.
 async fn answer(client: &Stream) -> i32 {
     let body = body(client).await;
     i32::from_be_bytes([body[0], body[1], body[2], body[3]])

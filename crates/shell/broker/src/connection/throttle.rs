@@ -51,7 +51,8 @@ pub(super) struct Metered {
 }
 
 impl Metered {
-    /// Counts a request that has begun. `busy` is the time that its handler took.
+    /// Starts the quota accounting of a request, and charges a Produce request's bytes to the produce quota. `busy` is the thread time
+    /// that its handler has used so far.
     pub(super) fn new(
         limits: Arc<ClientLimits>,
         key: ApiKey,

@@ -51,15 +51,15 @@ pub(super) struct Start<S: CoordinatorService> {
     pub(super) relocations: Arc<Relocations>,
 }
 
-/// Why a decision was not applied.
+/// Why a coordinator operation was not applied: it was rejected, or this node no longer leads the partition.
 enum Failure {
-    /// Nothing has changed; the request fails with this error.
+    /// The operation was rejected without changing the coordinator's state. Its request fails with this error.
     Refused(ErrorCode),
-    /// The partition is not led any more: the coordinator ends.
+    /// This node no longer leads the coordinator's partition, so the coordinator stops with this error.
     Ended(ErrorCode),
 }
 
-/// A reply or effect that waits for a commit.
+/// A response or side effect that the coordinator holds back until the records it depends on are committed.
 enum Release<M: Machine> {
     Reply(ReplySender, Reply),
     Ended(oneshot::Sender<Result<(), ErrorCode>>),
@@ -402,7 +402,8 @@ async fn first<F: Future + Unpin>(first: Option<F>) -> F::Output {
     }
 }
 
-/// Waits until one of the first `count` futures is ready, and takes it out; for ever if there are none.
+/// Waits until one of the first `count` futures completes, removes it from the list and returns its output. Never completes if there are
+/// none.
 async fn any<T>(futures: &mut Vec<LocalBoxFuture<'static, T>>, count: usize) -> T {
     std::future::poll_fn(|cx| {
         for index in 0..futures.len().min(count) {
@@ -419,7 +420,8 @@ async fn any<T>(futures: &mut Vec<LocalBoxFuture<'static, T>>, count: usize) -> 
 /// The bytes of a batch, and the records in it.
 type Batch<'r, M> = (Vec<u8>, &'r [<M as Machine>::Record]);
 
-/// Encodes records into batches. A batch may end after each of the first `independent` records.
+/// Encodes coordinator records into batches. A batch boundary is allowed only after one of the first `independent` records, so the
+/// remaining records are written atomically.
 fn encode<M: Machine>(
     records: &[M::Record],
     independent: usize,

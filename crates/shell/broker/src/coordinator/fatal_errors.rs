@@ -108,7 +108,8 @@ impl GroupCoordinators {
 }
 
 impl TransactionCoordinators {
-    /// Like `ask`, but confirms the leadership before it returns a fatal error to a producer.
+    /// Submits an operation to the transaction coordinator. If the result would be fatal for the producer, first confirms that this node
+    /// is still the coordinator, and then repeats the operation.
     ///
     /// # Errors
     /// A retriable error, also if the coordinator cannot prove its leadership.

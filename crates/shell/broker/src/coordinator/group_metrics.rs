@@ -15,7 +15,7 @@ pub type EventCounts = BTreeMap<(&'static str, &'static str, &'static str), u64>
 /// Counts of all group coordinators of a node since its start.
 #[derive(Debug, Default)]
 pub struct GroupMetrics {
-    /// Why groups rebalanced lately.
+    /// A log of recent group rebalances and their reasons.
     pub rebalance_log: RebalanceLog,
     /// Offsets that were committed.
     pub offset_commits: Counter,
@@ -25,7 +25,7 @@ pub struct GroupMetrics {
     pub offset_expirations: Counter,
     /// Completed rebalances of classic groups.
     pub classic_rebalances: Counter,
-    /// New epochs of streams groups.
+    /// The number of streams group rebalances, counted as group epoch bumps.
     pub streams_rebalances: Counter,
     /// The number of consumer group rebalances, counted as group epoch bumps.
     pub consumer_rebalances: Counter,
@@ -56,6 +56,6 @@ impl GroupMetrics {
 pub struct GroupCounts {
     /// Groups by protocol and state.
     pub groups: BTreeMap<(&'static str, &'static str), usize>,
-    /// Committed offsets.
+    /// The number of committed offsets that this node's group coordinators store.
     pub offsets: usize,
 }

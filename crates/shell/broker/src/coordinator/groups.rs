@@ -1,4 +1,5 @@
-//! Group coordinators: the partitions of `__consumer_offsets`, with `headwater_group` as their machine.
+//! Runs a group coordinator for each `__consumer_offsets` partition that this node leads. The group state machine is in
+//! `headwater_group`.
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -86,7 +87,7 @@ impl GroupService {
         let (group, generation, kind, why) =
             (&*event.group, event.generation, event.kind.name(), &event.reason);
         let eviction = event.eviction.as_deref();
-        // Fields that are `None` are omitted from the log line.
+        // These fields exist only for an eviction; otherwise they are `None` and are omitted from the log line.
         let limit = eviction.map(|out| out.limit.name());
         let silent_ms = eviction.and_then(|out| out.silent_ms);
         match lines.admit(now) {

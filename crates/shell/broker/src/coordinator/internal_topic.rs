@@ -31,7 +31,7 @@ impl InternalTopic {
         controller: &QuorumHandle,
         runtime: &Runtime,
     ) -> Result<(), ErrorCode> {
-        /// Limits logging, because clients keep retrying if the topic cannot be created.
+        /// Rate-limits the log line about a failure to create the internal topic, because clients keep retrying.
         static LINES: LineLimit = LineLimit::new();
         // Look for the topic in the cluster metadata as well as locally, because all its partitions may be on other brokers.
         if partitions.topic(self.name).is_some() || controller.image().topics.by_name(self.name).is_some() {
@@ -54,7 +54,7 @@ impl InternalTopic {
         let answer = controller.ask(request).await.map_err(|error| error.error_code())?;
         let Some(result) = answer.topics.into_iter().next() else { return Ok(()) };
         match ErrorCode::from_code(result.error_code) {
-            // TOPIC_ALREADY_EXISTS means that another request created the topic first.
+            // Treat TOPIC_ALREADY_EXISTS as success: another request created the topic first.
             ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
             error => {
                 if let Some(unlogged) = LINES.admit(runtime.now()) {

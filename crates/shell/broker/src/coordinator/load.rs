@@ -17,7 +17,7 @@ const MAX_BATCH_BYTES: usize = 64 * 1024 * 1024;
 pub(super) enum LoadError {
     /// This node no longer leads the partition.
     Resigned,
-    /// Damage, or a failure of the disk.
+    /// The coordinator cannot read its partition, for example because of log damage or a disk failure. Holds the reason.
     Failed(String),
 }
 

@@ -52,7 +52,7 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// The state machine that a partition's records are replayed into.
     type Machine: Machine;
 
-    /// The internal topic.
+    /// The name of the internal topic in which this kind of coordinator stores its state, such as `__consumer_offsets`.
     const TOPIC: &'static str;
 
     /// The coordinator's name in log messages.
@@ -104,8 +104,8 @@ pub trait CoordinatorService: Send + Sync + 'static {
         now: Tick,
     );
 
-    /// Runs an effect whose decision is committed, and returns the follow-up operation. Effects start in decision order and are
-    /// cancelled when the leadership ends.
+    /// Runs a coordinator operation's side effect once its records are committed, and returns the follow-up operation. Side effects start
+    /// in operation order, and are cancelled when this node loses the partition's leadership.
     fn carry_out(
         &self,
         effect: <Self::Machine as Machine>::Effect,
@@ -124,7 +124,7 @@ pub struct Subject {
 
 /// The runtime, partition and metadata that a coordinator's asynchronous side effects can use.
 pub struct EffectContext {
-    /// Clocks and threads.
+    /// The async runtime, which provides clocks and threads.
     pub runtime: Runtime,
     /// The coordinator's partition.
     pub partition: Arc<Partition>,

@@ -1,7 +1,7 @@
 //! Responses and effects that wait until the records that they depend on are committed.
 //!
-//! A waiter with a key waits for the last batch of that key; one without a key waits for the last batch overall. So a member's
-//! heartbeat does not wait for the offset commits of other groups.
+//! A response for one group or transactional id waits only for the last uncommitted batch that affects that id; any other response waits
+//! for the last batch overall. A member's heartbeat therefore does not wait for other groups' offset commits.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -48,7 +48,7 @@ impl<T> Pending<T> {
         self.batches.front_mut().map(|batch| &mut batch.committed)
     }
 
-    /// Removes the first batch after its commit and returns its waiters.
+    /// Removes the oldest pending batch once it is committed, and returns the items that were waiting for that commit.
     pub(super) fn release(&mut self) -> Vec<T> {
         let Some(batch) = self.batches.pop_front() else { return Vec::new() };
         let number = self.first;

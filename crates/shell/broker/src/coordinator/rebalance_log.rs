@@ -1,4 +1,5 @@
-//! Why groups rebalanced lately, for `/rebalances` of the metrics endpoint. Kafka's protocol does not carry this.
+//! Records the reasons for recent group rebalances, which the Kafka protocol does not expose. The metrics endpoint serves them at
+//! `/rebalances`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -15,12 +16,13 @@ const MAX_TEXT_BYTES: usize = 400;
 
 type Events = VecDeque<(Tick, String)>;
 
-/// The last events of the groups that rebalanced last; about 2 MB at most.
+/// The latest rebalance-related events of the most recently rebalanced groups, using about 2 MB of memory at most.
 #[derive(Debug, Default)]
 pub struct RebalanceLog(Mutex<BTreeMap<Arc<str>, Events>>);
 
 impl RebalanceLog {
-    /// Remembers a rebalance, or an eviction or departure that explains one.
+    /// Adds a group event to the group's recent history if it is a rebalance, or a member's eviction or departure, which can explain a
+    /// rebalance.
     pub(super) fn record(&self, event: &GroupEvent, now: Tick) {
         let is_cause = matches!(event.kind, EventKind::Rebalance | EventKind::Evicted | EventKind::Left);
         if !is_cause || event.group.len() > MAX_TEXT_BYTES {

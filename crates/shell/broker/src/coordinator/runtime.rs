@@ -29,14 +29,14 @@ const LOOK_TIMEOUT: Duration = Duration::from_secs(1);
 pub struct CoordinatorMetrics {
     /// The time that requests wait in the queue.
     pub queue_time: Histogram,
-    /// The time for a decision and its appends.
+    /// The time that a coordinator takes to process an operation and append its records.
     pub processing_time: Histogram,
 }
 
 /// The number of coordinators of one kind in each state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CoordinatorCounts {
-    /// Partitions that are served.
+    /// The number of coordinator partitions that are loaded and serving requests.
     pub active: usize,
     /// Partitions that are loading.
     pub loading: usize,
@@ -72,7 +72,7 @@ pub struct CoordinatorRuntime<S: CoordinatorService> {
     relocations: Arc<Relocations>,
     /// The behaviour specific to this kind of coordinator.
     pub service: Arc<S>,
-    /// How long requests take.
+    /// Request latency metrics, shared by all coordinators of this kind on the node.
     pub metrics: Arc<CoordinatorMetrics>,
 }
 

@@ -32,7 +32,8 @@ pub(super) struct Request<M: Machine> {
 /// A message in a coordinator's queue.
 pub(super) enum Message<M: Machine> {
     Request(Request<M>),
-    /// A marker for a transaction with records in the partition. The reply is sent after the commit.
+    /// A request to write the marker of a transaction that has records in the coordinator's partition. The reply is sent once the marker
+    /// is committed.
     EndTransaction(TransactionEnd, oneshot::Sender<Result<(), ErrorCode>>),
     /// Runs a read-only callback on the coordinator's state, including uncommitted changes.
     Inspect(Box<dyn FnOnce(&M) + Send>),
@@ -47,7 +48,7 @@ pub(super) struct Status {
     failed: AtomicBool,
     /// Wakes the waiting tasks when the coordinator partition has finished loading or has failed.
     settled: Notify,
-    /// Messages that wait in the queue.
+    /// The number of messages that are waiting in this coordinator's queue.
     pub(super) queued: AtomicUsize,
     /// How long the partition took to be read, in milliseconds.
     pub(super) load_ms: AtomicU64,
@@ -75,7 +76,7 @@ impl Status {
         self.loaded.load(Ordering::Acquire)
     }
 
-    /// Marks the load as permanently failed.
+    /// Records that loading the coordinator's partition has failed permanently, and wakes the tasks that wait for the load.
     pub(super) fn set_failed(&self) {
         self.failed.store(true, Ordering::Release);
         self.settled.notify_waiters();
@@ -112,7 +113,8 @@ impl<M: Machine> Shard<M> {
         (Self { epoch, queue, status: Arc::default() }, messages)
     }
 
-    /// Puts a message into the queue.
+    /// Queues a message for the coordinator task without waiting. Fails with COORDINATOR_NOT_AVAILABLE if the queue is full, or
+    /// NOT_COORDINATOR if it is closed.
     pub(super) fn send(&self, message: Message<M>) -> Result<(), ErrorCode> {
         self.status.queued.fetch_add(1, Ordering::Relaxed);
         self.queue.try_send(message).map_err(|error| {

@@ -1,4 +1,5 @@
-//! Share coordinators: the partitions of `__share_group_state`, with `headwater_share::state` as their machine.
+//! Runs a share coordinator for each `__share_group_state` partition that this node leads. The state machine is in
+//! `headwater_share::state`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

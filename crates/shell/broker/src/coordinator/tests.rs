@@ -176,7 +176,7 @@ impl Fixture {
     }
 }
 
-/// Runs the node once; its disk is kept for the next run.
+/// Starts the simulated node, runs `main` to completion, and kills the node. Its disk is kept for the next start.
 fn life<F: Future<Output = ()> + 'static>(sim: &Sim, node: Node, main: impl FnOnce(Runtime) -> F + 'static) {
     let over = Arc::new(Mutex::new(false));
     let ended = Arc::clone(&over);

@@ -1,4 +1,5 @@
-//! Transaction coordinators: the partitions of `__transaction_state`, with `headwater_transaction` as their machine.
+//! Runs a transaction coordinator, the state machine from `headwater_transaction`, for each `__transaction_state` partition that this
+//! broker leads.
 //!
 //! Once a transaction is decided, a marker goes to each of its partitions: directly into the log if this node leads the partition,
 //! otherwise to the leader (`inter_broker`).

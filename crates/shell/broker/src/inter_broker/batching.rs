@@ -25,7 +25,7 @@ pub(super) const SETUP_MS: (u64, u64) = (10_000, 30_000);
 /// The response size limit, well above any real response.
 pub(super) const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// The contents of one request: the parameters and partitions of each key.
+/// The operations batched into one inter-broker request: the parameters and partitions of each request entry, by the entry's key.
 pub(super) type BatchedOperations<K> =
     BTreeMap<<K as OperationKind>::Key, (<K as OperationKind>::Parameters, BTreeSet<TopicPartition>)>;
 
@@ -40,7 +40,7 @@ pub(crate) trait OperationKind: 'static {
     type Parameters: PartialEq + Clone + Send + 'static;
     type Request: Request;
 
-    /// The suffix of the client id.
+    /// The name of this kind of operation, used in the sender's client id: `broker-ID-NAME`.
     const NAME: &'static str;
     /// The lowest usable request version.
     const LOWEST: i16;

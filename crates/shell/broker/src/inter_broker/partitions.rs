@@ -50,7 +50,7 @@ impl OperationKind for AddedPartitions {
     fn verdicts(response: AddPartitionsToTxnResponse) -> Result<Verdicts<Self>, ErrorCode> {
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {}
-            // Do not expose the broker's own authorization failure to the client.
+            // Return INVALID_TXN_STATE, so that the client does not see the authorization failure of this broker's own request.
             ErrorCode::ClusterAuthorizationFailed => return Err(ErrorCode::InvalidTxnState),
             error => return Err(error),
         }

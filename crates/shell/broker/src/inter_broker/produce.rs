@@ -16,7 +16,7 @@ use super::{InterBrokerSender, RemoteBroker};
 
 /// How long one batch may take to be committed.
 pub(crate) const PRODUCE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The version under whose rules a local append is checked.
+/// The Produce request version whose validation rules apply when the broker appends its own records to a local partition.
 const PRODUCE_VERSION: i16 = 12;
 
 /// Where the leader of a partition is.

@@ -4,7 +4,7 @@
 //! one core handles light load. An overloaded core moves every other active connection to the least loaded core, until the load is
 //! balanced.
 
-/// A share of a core's time, in thousandths.
+/// CPU load, in thousandths of one core's time.
 pub type Busy = u32;
 
 /// The total load below which one core serves all connections.

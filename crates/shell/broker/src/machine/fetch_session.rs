@@ -420,7 +420,7 @@ mod tests {
             assert_eq!(context == Context::Sessionless, i >= 100, "{i}");
         }
         assert_eq!(sessions.len(), 100);
-        // After the eviction time, the oldest session is evicted for a new one.
+        // Once the eviction time has passed, a new fetch session replaces the oldest one in the full cache.
         let (context, _) =
             sessions.begin(EVICTION_MS + 20_000, 1, request(0, 0, vec![want(0, 0)])).expect("opens");
         assert!(matches!(context, Context::Full(_)));

@@ -30,7 +30,7 @@ pub struct Refusal {
     pub last_ms: i64,
     /// The rule that last caused the denial.
     pub because: String,
-    /// The command that would grant the access.
+    /// The command line that an administrator can run to grant the denied permission.
     pub remedy: String,
     logged_ms: i64,
     logged_count: u64,

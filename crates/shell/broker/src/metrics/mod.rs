@@ -93,7 +93,7 @@ impl Metrics {
         &self.cores[core.min(self.cores.len() - 1)]
     }
 
-    /// The index of a listener.
+    /// The index of the named listener in the per-listener metrics; 0 for an unknown name.
     #[must_use]
     pub fn listener(&self, name: &str) -> usize {
         self.listeners.iter().position(|listener| listener.name == name).unwrap_or(0)

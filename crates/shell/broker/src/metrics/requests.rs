@@ -29,11 +29,11 @@ pub const MAX_CODES: usize = 160;
 /// The timestamps of a request's stages.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestTimings {
-    /// The frame was completely read.
+    /// The time at which the request had been read completely from the connection.
     pub read: Tick,
-    /// The handler began.
+    /// When the request's handler started to run.
     pub started: Tick,
-    /// The handler returned.
+    /// The time at which the request's handler returned. The response may become ready later.
     pub handled: Tick,
     /// The time at which the response became ready to send.
     pub ready: Tick,
@@ -63,7 +63,7 @@ impl fmt::Display for ErrorTally {
 }
 
 impl ErrorTally {
-    /// Whether there are no errors.
+    /// Whether no error code other than NONE has been counted.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.others.is_empty()
@@ -75,7 +75,7 @@ impl ErrorTally {
         self.others.iter().any(|(code, _)| *code == error.code())
     }
 
-    /// Counts one code.
+    /// Counts one occurrence of an error code in the response; 0 counts as a success.
     pub fn count(&mut self, code: i16) {
         if code == 0 {
             self.successes += 1;
@@ -97,7 +97,7 @@ pub struct ApiMetrics {
     pub finished: Counter,
     /// Error codes in responses (`ErrorsPerSec`), indexed by code plus one.
     pub errors: [Counter; MAX_CODES],
-    /// The sum of `RequestBytes`.
+    /// The total size in bytes of this API's requests (the sum of Kafka's `RequestBytes` metric).
     pub request_bytes: Counter,
     /// The sum of response sizes.
     pub response_bytes: Counter,
@@ -108,7 +108,7 @@ pub struct ApiMetrics {
 /// A phase of request processing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
-    /// From the complete request frame to the sent response.
+    /// The total request time, from when the request was fully read until its response was sent.
     Total,
     /// The time that a request waits for earlier requests from the same socket read.
     RequestQueue,

@@ -1,7 +1,7 @@
 //! Quantiles over a recent window, which dashboards expect because Kafka's histograms decay.
 //!
-//! Histograms are cumulative. The last one to two minutes are the difference from an earlier snapshot, so two snapshots are kept.
-//! Scrapes rotate them; without scrapes no work is done.
+//! The histograms are cumulative, so the values of the last one to two minutes are computed by subtracting an earlier snapshot. Two
+//! snapshots are kept, and metrics scrapes rotate them; without scrapes no work is done.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -30,7 +30,7 @@ pub struct Windows {
     states: Mutex<States>,
 }
 
-/// The snapshots, locked for one scrape.
+/// The earlier metric snapshots from which values over a recent time window are computed, locked for the duration of one scrape.
 pub struct ScrapeWindows<'a> {
     states: MutexGuard<'a, States>,
     now: Tick,
@@ -38,7 +38,8 @@ pub struct ScrapeWindows<'a> {
 }
 
 impl Windows {
-    /// Starts a scrape, which must read every histogram once.
+    /// Begins a metrics scrape, and advances the histograms' sliding time window if that is due. The scrape must read every histogram
+    /// once.
     pub fn look(&self, now: Tick) -> ScrapeWindows<'_> {
         let mut states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
         let moving = now.since(states.moved) >= STEP;

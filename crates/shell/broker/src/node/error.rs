@@ -23,7 +23,7 @@ pub enum NodeError {
     /// The metadata cannot be loaded.
     #[error(transparent)]
     Quorum(#[from] QuorumError),
-    /// No controller was found within this time.
+    /// The node found no active controller within `initial.broker.registration.timeout.ms`. Holds that timeout.
     #[error(
         "unable to register with the controller quorum: no active controller was found within {} ms \
          (initial.broker.registration.timeout.ms)",

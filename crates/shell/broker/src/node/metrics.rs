@@ -18,7 +18,7 @@ const BACKLOG: u32 = 64;
 pub(super) struct MetricsServer {
     /// Receives the node's phase changes.
     pub(super) endpoint: Arc<Endpoint>,
-    /// The bound address.
+    /// The address on which the metrics endpoint listens, if it is enabled.
     pub(super) address: Option<SocketAddr>,
     task: Option<TaskHandle<()>>,
 }

@@ -93,7 +93,7 @@ impl Node {
         &self.broker
     }
 
-    /// How many connections there are.
+    /// The number of open connections on all of the node's listeners.
     #[must_use]
     pub fn connections(&self) -> usize {
         self.quotas.total()

@@ -41,9 +41,10 @@ pub struct StoppedNode {
 
 /// The plan for recovering the quorum from this node, including the metadata that would be kept.
 pub struct RecoveryPlan {
-    /// The end of this node's metadata log. Recovery from the node with the highest epoch, and then the highest offset, loses least.
+    /// The epoch and offset at the end of this node's metadata log. To lose the least metadata, recover from the node with the highest
+    /// epoch, and then the highest offset.
     pub end: LogEnd,
-    /// When the last record of that log was written, in milliseconds since 1970.
+    /// When the last record in this node's metadata log was written, in milliseconds since 1970.
     pub last_record_ms: i64,
     /// The other voters.
     pub former_voters: Vec<FormerVoter>,
@@ -51,7 +52,7 @@ pub struct RecoveryPlan {
     pub partitions_elsewhere: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
     /// The name of the directory that receives a backup of the metadata log.
     pub copy: String,
-    /// Why the recovery must not be carried out.
+    /// The reason why the metadata quorum must not be recovered from this node; `None` if the recovery may proceed.
     pub refusal: Option<String>,
     replica: StoredReplica,
 }
@@ -133,7 +134,8 @@ impl StoppedNode {
         Ok(plan.replica.recover(&self.runtime, &self.data.metadata.disk, &self.config)?)
     }
 
-    /// Whether this node's metadata log is from before the recovery of the quorum that has a controller at `address`.
+    /// Asks the controller at `address` for its epoch, and returns whether the quorum has been through disaster recovery since this
+    /// node's metadata log was written.
     ///
     /// # Errors
     /// When no controller responds, or the node would still be a voter without its log.

@@ -1,4 +1,5 @@
-//! The stop of a node: followers catch up, no more connections, controlled shutdown, logs closed, quorum closed, directories marked as clean.
+//! Shuts a node down in this order: lets followers catch up, stops accepting connections, runs the controlled shutdown, closes the logs
+//! and the metadata quorum, and marks the log directories as clean.
 
 use headwater_base::planted;
 

@@ -1,4 +1,4 @@
-//! A node's responses during startup, over the simulated network.
+//! Tests how a node responds to requests while it is starting, over the simulated network.
 
 use std::cell::RefCell;
 use std::net::SocketAddr;
@@ -102,7 +102,7 @@ fn the_controller_answers_before_there_is_a_leader_and_the_broker_once_it_is_unf
 fn a_broker_that_finds_no_controller_gives_up_in_time() {
     let sim = Sim::new(5);
     let machine = sim.add_node("node", 1);
-    // The controller's host exists, but no process runs on it.
+    // Add the controller's host to the simulated network, but start no process on it, so that the broker finds no controller.
     sim.add_node("controller", 1);
     format(&sim.disk(machine, ROOT));
     let config = config_with(&[

@@ -21,7 +21,7 @@ use super::operation::PendingOperation;
 use super::records::{self, EncodedBatch};
 use super::replica::Replica;
 
-/// Pause after a broker could not be fenced: the disk may recover.
+/// The delay before the controller retries a failed attempt to fence a broker, which gives the disk time to recover.
 const FENCE_AGAIN: Duration = Duration::from_millis(100);
 
 pub(super) struct ActiveController {
@@ -83,7 +83,7 @@ impl ActiveController {
         self.activated_at
     }
 
-    /// Whether the node still leads the epoch of this controller.
+    /// Whether this node is still the Raft leader in the epoch in which this controller became active.
     pub(super) fn leads(&self, replica: &Replica) -> bool {
         replica.raft.is_established_leader() && replica.raft.election().epoch == self.epoch
     }
@@ -245,7 +245,7 @@ fn after(moment: Tick, ms: i64) -> Tick {
     moment + Duration::from_millis(u64::try_from(ms).unwrap_or(0))
 }
 
-/// The time that the controller measures sessions by.
+/// Returns the monotonic time in milliseconds, which the controller uses for broker session timeouts.
 fn monotonic_ms(replica: &Replica) -> i64 {
     replica.runtime.now().as_millis() as i64
 }

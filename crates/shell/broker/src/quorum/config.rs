@@ -1,4 +1,4 @@
-//! The configuration of the quorum driver.
+//! The configuration of the task that runs this node's Raft replica and controller.
 
 use std::time::Duration;
 

@@ -33,7 +33,7 @@ const ANSWER_MOST: Duration = Duration::from_secs(30);
 /// The response size limit, well above any real response.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// Where the active controller is.
+/// The location of the active controller: unknown, this node, or another node's address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Location {
     Unknown,
@@ -64,12 +64,13 @@ struct AdvertisedVersions(Mutex<BTreeMap<i16, (i16, i16)>>);
 
 /// A type-erased request and its reply channel.
 trait Call: Send {
-    /// Makes one attempt. Returns true if the caller got a result or has stopped waiting.
+    /// Sends the request to the controller once. Returns true if no retry is needed, because the caller got a result or has stopped
+    /// waiting.
     fn ask<'a>(&'a mut self, link: &'a Link, now: Tick) -> LocalBoxFuture<'a, bool>;
 
     fn deadline(&self) -> Tick;
 
-    /// Fails the request with a timeout.
+    /// Completes the pending controller request with a timeout error.
     fn give_up(self: Box<Self>);
 }
 
@@ -82,7 +83,7 @@ struct PendingRequest<R: Request> {
 }
 
 impl ControllerChannel {
-    /// Starts the tasks of both queues on this core.
+    /// Starts the two tasks that send requests to the active controller, on this core: one for heartbeats and one for other requests.
     pub(super) fn start(
         runtime: &Runtime,
         node_id: NodeId,

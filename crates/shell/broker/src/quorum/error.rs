@@ -1,4 +1,4 @@
-//! Errors of the quorum driver.
+//! Errors from loading the metadata log, running the KRaft quorum, and submitting controller operations.
 
 use std::io;
 
@@ -69,13 +69,13 @@ pub enum QuorumError {
         voter = .0.voter
     )]
     SecondCluster(super::ForeignCall),
-    /// The quorum was recovered without this voter.
+    /// The metadata quorum was recovered without this voter, so the node must rejoin with an empty metadata log.
     #[error(
         "the metadata quorum was recovered without this voter, which must rejoin with an empty metadata log.\n\
          Run `headwater cluster recover --rejoin HOST:PORT --execute` on this node, with the recovered controller's address."
     )]
     FormerVoter,
-    /// The quorum was recovered while this node was serving.
+    /// The metadata quorum was recovered while this node was running, so the node must restart to load the recovered metadata.
     #[error(
         "the metadata quorum was recovered while this node was running. Start it again to load the recovered metadata."
     )]
@@ -112,7 +112,7 @@ pub enum SubmitError {
     /// `kraft.version` cannot be raised: not every voter has told the leader that it supports the level.
     #[error("Invalid upgrade of kraft.version because not all of the voters support it")]
     VotersNotReady,
-    /// A bug: the decision panicked or cannot be applied.
+    /// An internal error: the controller panicked while handling the operation, or produced records that cannot be applied.
     #[error("unexpected: {0}")]
     Unexpected(String),
 }
@@ -151,7 +151,7 @@ impl SubmitError {
 pub(super) enum DecisionError {
     /// The operation is rejected with this error, which is not fatal to the controller.
     Refused(SubmitError),
-    /// The quorum's task must end.
+    /// Applying the controller operation failed with an unrecoverable error, which must stop the metadata quorum task.
     Fatal(QuorumError),
 }
 

@@ -1,4 +1,4 @@
-//! Recognizes a controller of another cluster that takes this node for one of its voters.
+//! Detects Raft requests from a controller of another cluster that mistakes this node for one of its voters.
 //!
 //! Another cluster can mistake this node for its voter if the node lost its disk and was formatted as a new cluster at its old address.
 //! Clients with that address among their bootstrap servers would then write to two clusters.

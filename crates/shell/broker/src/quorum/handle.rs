@@ -1,4 +1,4 @@
-//! How the rest of the node reaches the quorum.
+//! The handle through which the rest of the node sends controller operations and Raft requests to the metadata quorum task.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -17,10 +17,10 @@ use super::error::{QuorumError, SubmitError};
 use super::operation::{PendingOperation, with_reply};
 use super::status::{QuorumDescription, QuorumStatus};
 
-/// The capacity of the driver's queue; senders wait when it is full.
+/// The capacity of the metadata quorum task's input queue; senders wait when it is full.
 pub(super) const QUEUE: usize = 1024;
 
-/// A message to the quorum driver.
+/// A message to the metadata quorum task: a controller operation, a Raft request, a request to describe the quorum, or a shutdown.
 pub(super) enum Message {
     /// A controller operation, which is not started after its deadline.
     Submit {
@@ -135,7 +135,7 @@ impl QuorumHandle {
         description.await.ok()?
     }
 
-    /// The raft machine's response to a request that came through `listener`; `None` when the task has ended.
+    /// Passes a Raft request that arrived on `listener` to the quorum task and returns the response; `None` if that task has ended.
     pub async fn serve(&self, request: raft::Request, listener: Arc<str>) -> Option<raft::Response> {
         let (reply, response) = oneshot::channel();
         self.queue.send(Message::Raft { request, listener, reply }).await.ok()?;
@@ -148,7 +148,8 @@ impl QuorumHandle {
         Offset(self.log_end_offset.load(Ordering::Acquire))
     }
 
-    /// Waits until all that is in this node's metadata log now is committed and published. That may be never.
+    /// Waits until the published metadata image includes all records that are now in this node's metadata log. Has no timeout, although
+    /// those records may never be committed.
     pub async fn published(&self) {
         let end_offset = self.log_end_offset();
         // Ignore an error, which only means that the quorum task has ended.
@@ -173,7 +174,8 @@ impl QuorumHandle {
         self.changed.clone()
     }
 
-    /// Hands the leadership over, closes the log and stops the driver. Responses that complete meanwhile are still delivered.
+    /// Hands over the quorum leadership, closes the metadata log and stops the quorum task. Responses that complete meanwhile are still
+    /// delivered.
     pub async fn shutdown(&self) {
         let (done, wait) = oneshot::channel();
         if self.queue.send(Message::Shutdown { done }).await.is_ok() {

@@ -20,7 +20,7 @@ use super::metadata_loader::MetadataLoader;
 use super::metadata_log::MetadataLog;
 use super::storage;
 
-/// The loaded state that the driver starts with.
+/// The state loaded at startup for the metadata quorum task: the Raft state machine, the metadata loader and the bootstrap metadata.
 pub(super) struct Machines {
     pub raft: Raft<MetadataLog>,
     pub loader: MetadataLoader,

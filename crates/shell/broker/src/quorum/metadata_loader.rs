@@ -71,7 +71,7 @@ impl MetadataLoader {
         std::mem::take(&mut self.progress)
     }
 
-    /// Applies what has been committed, and gives the images to publish, in order.
+    /// Applies the newly committed metadata records, and returns the resulting images in the order in which to publish them.
     pub(super) fn load(&mut self, replica: &mut Replica) -> Result<Vec<Loaded>, QuorumError> {
         if let Some((id, snapshot)) = replica.installed.take() {
             self.load_snapshot(id, snapshot)
@@ -98,7 +98,7 @@ impl MetadataLoader {
         self.read(log, until)
     }
 
-    /// Applies the log up to `until`.
+    /// Replays the metadata log up to the offset `until` into the metadata image and the standby controller, if there is one.
     pub(super) fn read(&mut self, log: &MetadataLog, until: Offset) -> Result<(), QuorumError> {
         if until <= self.applied {
             return Ok(());

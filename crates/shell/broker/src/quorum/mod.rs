@@ -1,5 +1,5 @@
-//! The metadata quorum on this node: the raft machine, the metadata log, the controller and the images that follow from
-//! it, driven by one task on the control core.
+//! This node's part in the metadata quorum: the Raft state machine, the metadata log, the controller and the resulting metadata images.
+//! One task on the control core runs all of them.
 //!
 //! ```text
 //! submit → controller decides → batch → log append → controller applies → sync (grouped) → high watermark

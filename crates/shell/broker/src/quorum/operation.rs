@@ -17,7 +17,7 @@ pub(super) trait PendingOperation: Send {
     fn answer(self: Box<Self>);
 }
 
-/// The result of an operation.
+/// The response to an operation that was submitted to the controller, or the reason why the submission failed.
 pub(super) type OperationResult<O> = Result<<O as Operation>::Answer, SubmitError>;
 
 /// A controller operation that was submitted to the quorum driver, with its result and the channel for the reply.
@@ -27,7 +27,7 @@ struct SubmittedOperation<O: Operation> {
     reply: oneshot::Sender<OperationResult<O>>,
 }
 
-/// Wraps an operation for the driver, and returns the receiver for its result.
+/// Pairs a controller operation with a reply channel, for submission to the quorum task. Also returns the receiver for its result.
 pub(super) fn with_reply<O: Operation>(
     operation: O,
 ) -> (Box<dyn PendingOperation>, oneshot::Receiver<OperationResult<O>>) {

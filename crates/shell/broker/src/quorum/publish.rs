@@ -15,7 +15,7 @@ use super::operation::PendingOperation;
 /// The capacity of the publication queue. The quorum driver waits when slow subscribers have filled it.
 pub(super) const QUEUE: usize = 256;
 
-/// Keeps state that follows from the metadata: partitions, caches.
+/// A component that is updated from each new metadata image, such as the node's partitions or a cache.
 pub trait Subscriber {
     /// Applies a new image. The next image and dependent responses wait until the future completes.
     fn publish<'a>(&'a mut self, loaded: &'a Loaded) -> LocalBoxFuture<'a, ()>;
@@ -36,7 +36,8 @@ impl Publication {
     }
 }
 
-/// Publishes queued metadata images and responses until the quorum driver ends.
+/// Passes queued metadata images to their subscribers, then sends the controller responses queued with them. Runs until the quorum task
+/// ends.
 pub(super) async fn run(
     mut queue: mpsc::Receiver<Publication>,
     mut subscribers: Vec<Box<dyn Subscriber>>,

@@ -1,4 +1,4 @@
-//! The connections by which the raft machine reaches controllers.
+//! The pool of connections over which this node sends Raft requests to the controllers.
 //!
 //! Each request has a connection to itself: responses come in order, so a fetch that waits would hold a vote back. A connection that
 //! has served is kept for the next request.

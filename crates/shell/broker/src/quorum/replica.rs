@@ -1,7 +1,8 @@
 //! This node's replica of the metadata log: the raft machine with its log, `quorum-state` and the snapshots. Every node has one,
 //! whether it leads, votes or observes.
 //!
-//! The replica runs the Raft state machine and executes its actions. It does not interpret the records.
+//! The metadata log replica runs the Raft state machine and performs the disk and network I/O that it requests. It does not interpret the
+//! records.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -50,7 +51,7 @@ pub(super) struct Synced {
     result: Result<(), LogError>,
 }
 
-/// The completion of an asynchronous operation of the replica.
+/// A completed asynchronous operation of the Raft replica: a log sync, a snapshot write, or a request to another node.
 pub(super) enum Outcome {
     Synced(Synced),
     SnapshotWritten,
@@ -178,7 +179,7 @@ impl Replica {
         self.step(Event::Request { ticket, listener, request }).await
     }
 
-    /// Steps the raft machine and carries out its actions.
+    /// Passes an event to the Raft state machine, then performs the I/O and other work that the state machine requests.
     pub(super) async fn step(&mut self, event: Event) -> Result<(), QuorumError> {
         self.raft.step(now(&self.runtime), event);
         self.carry_out().await
@@ -295,7 +296,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Waits for the disk and for other nodes. Safe to cancel.
+    /// Waits for the next completed metadata log sync, snapshot write or Raft response from another node. Safe to cancel.
     pub(super) async fn outcome(&mut self) -> Outcome {
         match select3(received(&mut self.syncing), self.snapshots.written(), self.links.response()).await {
             Either3::First(synced) => Outcome::Synced(synced),

@@ -42,7 +42,7 @@ impl Replies {
         Ticket(self.next_ticket)
     }
 
-    /// Records the replica's current epoch.
+    /// Updates the Raft epoch that the local replica is in.
     pub(super) fn enter(&self, epoch: LeaderEpoch) {
         self.epoch.set(epoch);
     }

@@ -166,7 +166,8 @@ pub(crate) fn write_snapshot(
     Ok(SnapshotInfo { id, size_bytes, last_contained_log_timestamp_ms })
 }
 
-/// Writes a piece of a snapshot that the quorum's leader sends. With the last one the file gets its name, durably.
+/// Writes a chunk of a snapshot fetched from the quorum leader to a partial file. After the last chunk, the file is synced and durably
+/// renamed to its final name.
 pub(crate) fn write_piece(
     disk: &dyn Disk,
     id: SnapshotId,

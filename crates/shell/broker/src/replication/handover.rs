@@ -4,7 +4,8 @@
 //! this. Followers send it too, so it is separate from the leader's ISR changes (`isr.rs`), and the partition epoch orders the two. The
 //! leader keeps the replica in its ISR until the metadata changes.
 //!
-//! A damaged leader without another replica cannot hand over, and skips its missing batches instead.
+//! A leader whose log is damaged cannot transfer leadership if the partition has no other replica. Its reads skip the missing batches
+//! instead.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;

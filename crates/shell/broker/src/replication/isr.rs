@@ -35,7 +35,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
         let changed = images.wait_for(|image| image.cluster != brokers);
         match broker.runtime.timeout(INTERVAL, changed).await {
             Ok(Ok(image)) => brokers = image.cluster.clone(),
-            // The node stops.
+            // End the task: the metadata channel closes when the node shuts down.
             Ok(Err(_)) => return,
             Err(_) => {}
         }

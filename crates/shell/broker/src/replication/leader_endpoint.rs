@@ -28,7 +28,7 @@ const SETUP: (u64, u64) = (10_000, 30_000);
 const MAX_RESPONSE_BYTES: usize = i32::MAX as usize;
 const OFFSET_FOR_LEADER_EPOCH_VERSION: i16 = 4;
 
-/// Which end of a log is asked for (`ListOffsetsRequest`).
+/// The leader offset that a follower requests with ListOffsets: the log end, the log start, or the local log start.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LogBound {
     /// Requests the leader's latest offset. For a follower, ListOffsets returns the log end offset instead of the high watermark.

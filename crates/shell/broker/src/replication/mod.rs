@@ -40,7 +40,7 @@ type FetcherId = (NodeId, u32);
 struct Assignment {
     /// Where the leader listens.
     leader: HostPort,
-    /// The partitions, each with its leader epoch.
+    /// The partitions that the replica fetcher replicates, each with its leader epoch.
     partitions: Arc<BTreeMap<TopicIdPartition, (LeaderEpoch, Arc<Partition>)>>,
 }
 

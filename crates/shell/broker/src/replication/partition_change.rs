@@ -26,7 +26,8 @@ pub(super) enum Change {
     Truncate(LogEnd),
     /// The fetch offset is outside the leader's log.
     Reset(Reset),
-    /// The follower's next records are only in remote storage.
+    /// Discard the follower's local log and restart it after these tiered records, because the next records that it needs are only in
+    /// remote storage.
     RestartAfter(Box<LogPrefix>),
 }
 

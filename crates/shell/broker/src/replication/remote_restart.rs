@@ -1,7 +1,7 @@
 //! Handles OFFSET_MOVED_TO_TIERED_STORAGE: the follower restarts its log at the end of a remote segment.
 //!
-//! That segment's state is downloaded in a separate task with its own connection, so a slow store does not delay the fetcher's other
-//! partitions, and with them their producers.
+//! The follower downloads the remote segment's state in a separate task with its own leader connection, so that a slow object store does
+//! not delay the replication of other partitions, and thus their producers.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use super::leader_endpoint::{LeaderEndpoint, LogBound};
 /// The number of downloads that one fetcher runs at once.
 const CONCURRENT_DOWNLOADS: u64 = 8;
 
-/// The leader of a partition in one epoch.
+/// The endpoint and settings with which a follower queries a partition's leader during one leader epoch.
 pub(super) struct PartitionLeader {
     pub(super) endpoint: LeaderEndpoint,
     pub(super) partition: Arc<Partition>,
@@ -61,7 +61,7 @@ impl Drop for Download {
     }
 }
 
-/// The downloads of one fetcher.
+/// One replica fetcher's downloads from remote storage, which followers need to restart their logs after the tiered records.
 pub(super) struct RemoteRestarts {
     downloads: Vec<Download>,
     permits: Permits,

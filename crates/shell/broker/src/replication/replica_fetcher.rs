@@ -1,7 +1,7 @@
 //! Fetches from one leader, round after round (`ReplicaFetcherThread`).
 //!
-//! A round fetches all partitions whose earlier records are on disk, and ends when the new records are appended. [`Fetcher`] selects
-//! the partitions and interprets the responses.
+//! Each round sends a Fetch request for all partitions whose previously fetched records are on disk, and ends when the new records are
+//! appended. [`Fetcher`] selects the partitions and interprets the responses.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -329,7 +329,7 @@ impl ReplicaFetcher {
         log_start: Offset,
     ) -> Option<PartitionChange> {
         let (broker, epoch) = (&self.broker, position.leader_epoch);
-        // A fetch below the log end keeps the log. Local retention replaces a damaged segment with its remote copy.
+        // Never restart the log for a fetch below its end (a repair): local retention replaces a damaged segment with its remote copy.
         if self.purposes.contains_key(&partition.id) {
             return Some(PartitionChange { partition, epoch, change: Change::LogStart(log_start) });
         }

@@ -48,7 +48,7 @@ impl BrokerConnections {
 
     /// Waits until a broker process is connected or disconnected, according to `is_connected`.
     pub async fn until(&self, incarnation: Incarnation, is_connected: bool) {
-        // The wait cannot fail, because `self` holds the channel's sender.
+        // Ignore the result: waiting on the watch channel cannot fail, because `self` holds its sender.
         let _ = self.0.subscribe().wait_for(|open| open.contains_key(&incarnation) == is_connected).await;
     }
 }

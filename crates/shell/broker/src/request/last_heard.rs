@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 pub struct LastResponseTime(Arc<AtomicI64>);
 
 impl LastResponseTime {
-    /// Records a lower bound for the time at which the client sends its next request.
+    /// Stores the current wall-clock time as a lower bound for when the client sends its next request on this connection.
     pub fn set(&self, wall_ms: i64) {
         self.0.store(wall_ms, Ordering::Relaxed);
     }

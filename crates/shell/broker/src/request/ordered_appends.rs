@@ -28,7 +28,7 @@ impl OrderedAppends {
         (before, made)
     }
 
-    /// Whether an append to the partition still waits.
+    /// Whether an earlier append to this partition is still pending.
     pub(crate) fn is_waiting(&self, partition: &TopicIdPartition) -> bool {
         lock(&self.0).get_mut(partition).is_some_and(|made| made.try_recv().is_none())
     }

@@ -14,7 +14,7 @@ pub enum Piece {
     Bytes(Vec<u8>),
     /// A range of a file, sent by the kernel straight from the page cache.
     File {
-        /// The segment.
+        /// The log segment file from which this part of the response is sent.
         file: Arc<dyn DiskFile>,
         position: u64,
         len: u64,
@@ -49,13 +49,13 @@ impl fmt::Debug for Piece {
 /// A complete response, including its length prefix and header.
 #[derive(Debug)]
 pub struct Response {
-    /// The parts in the order of the wire.
+    /// The parts of the encoded response, in the order in which they are written to the socket.
     pub pieces: Vec<Piece>,
     /// Counts of the error codes in the response.
     pub errors: ErrorTally,
     /// How long to delay the response once it is ready. The connection is not read meanwhile.
     pub delay: Duration,
-    /// The position of `throttle_time_ms` in the first piece.
+    /// The byte position of the `throttle_time_ms` field in the response's first buffer, if it has that field.
     pub throttle_time_at: Option<usize>,
     /// Whether the response goes to another node and is exempt from quotas.
     pub is_of_node: bool,

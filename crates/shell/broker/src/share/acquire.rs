@@ -16,23 +16,25 @@ use headwater_storage::partition::{FetchBound, NotCached, Offsets, ParkedFetch, 
 use super::LeaderSharePartition;
 use super::batches::{ScannedBatches, Walk, WalkError};
 
-/// The maximum number of reads in one call that finds only records that cannot be delivered yet. Other requests run after that.
+/// The maximum number of log reads in one attempt to acquire records, if they find only records that cannot be delivered yet. The fetch
+/// then yields to other requests.
 const MAX_READS: usize = 16;
-/// Acquired records are copied into new batches if their count is at most the offset span of the stored batches divided by this.
+/// If the acquired records are at most `1 / SPARSE_DIVISOR` of the offsets in their stored batches, they are copied into new batches
+/// instead of sending the stored ones whole.
 const SPARSE_DIVISOR: i64 = 4;
 
 /// A share fetch's request for one partition, with the record and byte limits that remain.
 pub(crate) struct Demand<'a> {
     pub(crate) request: AcquireRequest,
     pub(crate) max_bytes: u64,
-    /// The response is empty so far, so its first batch may exceed `max_bytes`.
+    /// Whether to return the first batch even if it exceeds `max_bytes`. Set while the ShareFetch response is still empty.
     pub(crate) min_one_batch: bool,
     pub(crate) mode: ReadMode,
     /// The waiting fetch, which is notified when records may have become available to acquire.
     pub(crate) parked: &'a Arc<ParkedFetch>,
 }
 
-/// Acquired records.
+/// The records that a ShareFetch acquired from one partition: their offset ranges, and the batches to send.
 pub(crate) struct Delivery {
     pub(crate) acquired: Vec<AcquiredRecords>,
     /// The complete batches that contain the acquired records.

@@ -182,7 +182,8 @@ impl<'a> Walk<'a> {
         Ok(base_offset)
     }
 
-    /// The acquired records as uncompressed batches with their original offsets, as compaction would leave them.
+    /// Re-encodes only the acquired records as uncompressed batches. They keep their original offsets, so the batches can have gaps, as
+    /// after compaction.
     pub(super) fn extract(
         mut self,
         acquired: &[AcquiredRecords],

@@ -35,7 +35,7 @@ const DOWNLOAD_RECHECK: Duration = Duration::from_millis(500);
 
 /// The key and the value of a record.
 type Content = (Option<Vec<u8>>, Option<Vec<u8>>);
-/// Some records from an offset on, and the offset up to which the log has no others.
+/// The keys and values that one log read found for dead-lettering, by offset, and the end of the offset range that the read covered.
 type Copies = (BTreeMap<Offset, Content>, Offset);
 
 struct DeadLetterRecord<'a> {
@@ -146,7 +146,8 @@ async fn create(context: &ShareContext, name: &str) -> Result<(), String> {
     }
 }
 
-/// Reads records, and waits for their download. A failed write starts over, and might never find all its records cached at once.
+/// Reads the original records for dead letters, waiting if they must be downloaded from remote storage. Failing instead would restart the
+/// dead-letter write, which might never find all its records cached at once.
 async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<Copies, String> {
     let (context, parked) = (&source.context, Arc::new(ParkedFetch::default()));
     loop {

@@ -96,7 +96,7 @@ pub(super) struct DecodedBatches(Mutex<Entries>);
 #[derive(Default)]
 struct Entries {
     batches: BTreeMap<BatchKey, Arc<[DecodedRecord]>>,
-    /// The batches with their sizes, oldest first.
+    /// The keys and sizes of the cached decoded batches, oldest first, which is the eviction order.
     order: VecDeque<(BatchKey, usize)>,
     bytes: usize,
 }

@@ -1,4 +1,5 @@
-//! The task of one share partition: loads its state, carries out the machine's writes and dead letters, and runs its timers.
+//! The background task of one share partition: loads its state, performs its share state writes, produces its dead letters, and runs its
+//! timers.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -13,7 +14,7 @@ use super::load::{Stored, load};
 use super::settings::DeadLetterTopic;
 use super::{LeaderSharePartition, dead_letters};
 
-/// How long deliveries wait for the check for an offset reset.
+/// How long a share partition delays deliveries while it asks the share coordinator whether the group's offsets were reset.
 const RESET_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long redelivery back-offs are kept for a group without consumers. Without a limit, those of a deleted group would never be
 /// freed.
@@ -136,7 +137,7 @@ impl<'a> Driver<'a> {
                 active.machine.expire(now);
             }
             active.drain(now);
-            // Keep a timer that has not expired yet, so that requests need not wake the task for each new acquisition lock.
+            // Keep an unexpired timer even if its deadline is obsolete, so that each new acquisition lock need not wake this task.
             let kept = active.timer_ms.filter(|timer_ms| *timer_ms > now.monotonic_ms);
             active.timer_ms = active.machine.next_deadline_ms(now).into_iter().chain(kept).min();
             let letters =

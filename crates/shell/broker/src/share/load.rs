@@ -63,7 +63,7 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
 async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredState, ErrorCode> {
     let current = partition.leader_epoch;
     let read = ReadState { key: partition.key.clone(), leader_epoch: current };
-    // Get the stored leader epoch first, because reading the share state overwrites it.
+    // Look up the previously stored leader epoch first, because reading the share state replaces it with the current epoch.
     let previous = if current.0 > 0 { stored_leader_epoch(partition).await? } else { current };
     let rewound = if previous < current { rewind_before_fencing(partition, previous).await? } else { None };
     let state = persist(partition, read.clone()).await?;

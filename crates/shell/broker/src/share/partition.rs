@@ -1,6 +1,8 @@
-//! One share partition at its leader: the machine under a short lock, and the requests that wait for it.
+//! One share partition on its leader broker: the delivery state machine, protected by a briefly held lock, and the requests that wait for
+//! it.
 //!
-//! Requests update the state machine on their own cores. Slow work is left to the partition's task (`driver.rs`).
+//! Request handlers update the share partition's state machine directly, on the core that received the request. Slow work, such as state
+//! writes, runs in the partition's background task (`driver.rs`).
 //!
 //! Waiting ShareFetch requests form a queue. When records become available, only the first is woken; it wakes the next after it has
 //! acquired records or ended. An acknowledgement therefore costs the same with one consumer as with hundreds.
@@ -59,7 +61,7 @@ enum Phase {
     Closed(ErrorCode),
 }
 
-/// A share partition that is loaded.
+/// The in-memory state of a share partition after it was loaded from the share coordinator: delivery states, settings and pending writes.
 pub(super) struct Active {
     pub(super) machine: SharePartition,
     pub(super) settings: ShareSettings,
@@ -284,7 +286,8 @@ impl LeaderSharePartition {
         kept
     }
 
-    /// Notes a fetch of a member. Returns false if the partition is closed.
+    /// Registers a member's fetch from this share partition. A new member, or a fetch after an idle period, triggers a check for an
+    /// offset reset. Returns false if the share partition is closed.
     pub(super) fn join(&self, member: &Arc<str>) -> bool {
         let mut state = lock(&self.state);
         let is_new = !state.members.contains(member) && state.members.insert(Arc::clone(member));

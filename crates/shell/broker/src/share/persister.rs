@@ -1,7 +1,7 @@
 //! Sends operations to the share coordinator (`PersisterStateManager`): directly if it is on this broker, otherwise as share group state
 //! requests (API keys 83 to 87).
 //!
-//! Every operation may be repeated, so one that fails for a transient reason is retried, at the coordinator's new broker if it
+//! Share state operations are safe to repeat, so one that fails for a transient reason is retried, at the coordinator's new broker if it
 //! has moved. The first call creates `__share_group_state`.
 
 use std::time::Duration;
@@ -130,7 +130,7 @@ state_operations! {
 }
 
 impl ShareContext {
-    /// Has the share coordinator carry out an operation.
+    /// Sends a share state operation to the share coordinator, and retries transient errors with back-off until a deadline.
     ///
     /// # Errors
     /// The coordinator's, or COORDINATOR_NOT_AVAILABLE if it was not reached in time. The operation may then still take effect.

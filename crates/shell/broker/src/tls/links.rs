@@ -90,7 +90,7 @@ impl LinkSecurity {
         self.encryption.as_ref().map(|current| current.load().terms.clone())
     }
 
-    /// Whether the configuration or its files differ from what is in force.
+    /// Whether the TLS settings in `wanted`, or the files that they name, differ from those in use for connections to other nodes.
     pub(super) fn is_outdated(&self, runtime: &Runtime, wanted: &NodeLink) -> bool {
         let (Some(current), Some(wanted)) = (&self.encryption, &wanted.encryption) else { return false };
         let encrypting = current.load();

@@ -41,7 +41,7 @@ pub struct FeatureUpdate {
     pub feature: String,
     /// The new level; 0 disables the feature.
     pub level: i16,
-    /// 1 upgrade, 2 safe downgrade, 3 unsafe downgrade.
+    /// The kind of feature level change that is allowed: 1 for an upgrade, 2 for a safe downgrade, 3 for an unsafe downgrade.
     pub upgrade_type: i8,
 }
 

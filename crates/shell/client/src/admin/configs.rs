@@ -22,7 +22,7 @@ use crate::net::routing::Target;
 pub enum ResourceType {
     /// A topic's configuration.
     Topic = 2,
-    /// A broker, or with the empty name all brokers.
+    /// The configuration of one broker or, if the resource name is empty, the cluster-wide default for all brokers.
     Broker = 4,
     /// A broker's loggers.
     BrokerLogger = 8,
@@ -84,7 +84,7 @@ pub struct AlterConfig {
     pub name: String,
     /// The operation to apply.
     pub operation: AlterOperation,
-    /// The value, if the operation has one.
+    /// The value for the setting, if the alter operation takes one.
     pub value: Option<String>,
 }
 

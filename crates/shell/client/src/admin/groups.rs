@@ -32,7 +32,7 @@ pub enum GroupDescription {
 /// A member to be removed from a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberToRemove {
-    /// The member's id; empty with an instance id.
+    /// The id of the member to remove; empty if the member is identified by its `group.instance.id`.
     pub member_id: String,
     /// The id of a static member.
     pub group_instance_id: Option<String>,

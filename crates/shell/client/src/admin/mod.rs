@@ -60,7 +60,7 @@ pub use transactions::{
 /// A result for each requested item.
 pub type Each<K, T> = Vec<(K, Result<T>)>;
 
-/// The result of a request for a single item.
+/// Extracts the only result of an admin request for a single item. An empty response is a protocol error.
 pub(crate) fn only<K, T>(each: Each<K, T>) -> Result<T> {
     let missing = || Error::new(ErrorKind::Protocol, "the response says nothing about what was asked");
     each.into_iter().next().ok_or_else(missing)?.1

@@ -95,8 +95,8 @@ impl Admin {
         let active_state = match only(self.describe_consumer_groups(&groups).await) {
             Ok(description) => (!description.is_inactive()).then(|| description.state().to_owned()),
             Err(error) if error.is(ErrorCode::GroupIdNotFound) => {
-                // The group may be a streams group. If this lookup fails too, the coordinator still rejects the commit for a group with
-                // members.
+                // No consumer group has this id, so check for an active streams group. Ignore a failed lookup, because the coordinator
+                // rejects the offset commit anyway if the group has members.
                 let streams = only(self.describe_streams_groups(&groups).await).ok();
                 streams.filter(|group| !group.members.is_empty()).map(|group| group.group_state)
             }

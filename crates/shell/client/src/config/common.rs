@@ -12,7 +12,7 @@ use crate::machine::backoff::Backoff;
 pub enum RecoveryStrategy {
     /// Begin again with the bootstrap servers.
     Rebootstrap,
-    /// Keep trying the known brokers.
+    /// If no known broker is reachable, the client keeps retrying them instead of returning to `bootstrap.servers`.
     None,
 }
 
@@ -29,7 +29,7 @@ pub struct ClientConfig {
     pub request_timeout_ms: u64,
     /// `default.api.timeout.ms`: how long a call may take with all its attempts.
     pub api_timeout_ms: u64,
-    /// `retries`.
+    /// `retries`: the maximum number of times that a failed request is retried.
     pub retries: u32,
     /// `retry.backoff.ms` and `retry.backoff.max.ms`.
     pub retry_backoff: Backoff,

@@ -39,7 +39,7 @@ pub enum Role {
     Admin,
     /// `ProducerConfig`.
     Producer,
-    /// `ConsumerConfig`.
+    /// A consumer, which has the settings and defaults of Kafka's `ConsumerConfig`.
     Consumer,
 }
 

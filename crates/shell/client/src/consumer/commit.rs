@@ -160,7 +160,7 @@ impl Core {
         self.commit(offsets, subscribed, deadline).await
     }
 
-    /// Whether partitions come from the group.
+    /// Whether the consumer has subscribed, so that its group assigns its partitions rather than the application.
     pub(super) fn is_subscribed(&self) -> bool {
         self.membership.borrow().subscription.is_some()
     }

@@ -1,5 +1,5 @@
-//! Reports recreated topics, truncated logs and deleted records instead of applying `auto.offset.reset`. The rule is in
-//! `position.rs`.
+//! Reports recreated topics, truncated logs and deleted records to the application instead of applying `auto.offset.reset`. `position.rs`
+//! detects these cases.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::net::cluster::Topics;
 use crate::position::{Discontinuity, LogBounds, LogPosition, PositionCheck, is_other_topic};
 
-/// Precedes the topic id in the metadata of a committed offset.
+/// The text before the topic id that this client stores in a committed offset's metadata.
 const TOPIC_ID_PREFIX: &str = "headwater.topic.id=";
 
 /// Stores the topic id in the committed offset's metadata. Commits identify topics by name, so without the id a late commit would apply
@@ -78,8 +78,8 @@ impl Consumer {
         self.change(std::slice::from_ref(partition), |it| it.seek_to_position(position))
     }
 
-    /// The position of an assigned partition, once it is known. It has a topic id after [`Consumer::report_discontinuities`] and the
-    /// first fetch.
+    /// Returns the consumer's position in an assigned partition, once known. The position includes the topic id after
+    /// [`Consumer::report_discontinuities`] was called and the first fetch has completed.
     #[must_use]
     pub fn log_position(&self, partition: &TopicPartition) -> Option<LogPosition> {
         self.core.state.borrow().partitions.get(partition)?.log_position()

@@ -17,7 +17,8 @@ pub enum ConsumerEvent {
     /// A rebalance has added these partitions, possibly none. Nothing is fetched for them before the next call, so the program
     /// can restore state, seek or pause first.
     Assigned(Vec<TopicPartition>),
-    /// The next call gives up these partitions. They still belong to this member, so the program can flush its work and commit.
+    /// These partitions will be revoked when the program requests the next event. Until then this member still owns them, so the program
+    /// can flush its work and commit.
     Revoking(Vec<TopicPartition>),
     /// The member was removed from its group. These partitions may have other owners already, and commits for them fail.
     Lost(Vec<TopicPartition>),

@@ -366,7 +366,7 @@ fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionD
     let Some(it) = state.partitions.get_mut(key) else { return };
     match code {
         ErrorCode::OffsetOutOfRange => match it.preferred.take() {
-            // The preferred replica may lag, so retry at the leader.
+            // The preferred read replica may only be lagging, so fetch from the leader again instead of resetting the offset.
             Some(_) => {}
             // Postpone the offset reset until the application has consumed the buffered records.
             None if !it.fetched.is_empty() => it.rest_until = rest,

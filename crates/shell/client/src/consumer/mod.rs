@@ -58,7 +58,7 @@ struct Core {
     config: ConsumerConfig,
     state: RefCell<State>,
     membership: RefCell<Membership>,
-    /// The member of the group, if there is one.
+    /// The consumer's group membership state; `None` if it has no group.
     member: Option<Group>,
     scratch: RefCell<Scratch>,
     /// Wakes the fetch task.
@@ -68,7 +68,7 @@ struct Core {
     closing: Cell<bool>,
     /// An override of `fetch.max.wait.ms` for an idle consumer; see [`Consumer::set_idle_fetch_wait`].
     idle_fetch_wait: Cell<Option<Duration>>,
-    /// Whether records were returned since the background tasks last had a chance to run.
+    /// Whether the consumer has returned records to the application since it last yielded to its background tasks.
     gave: Cell<bool>,
     next_commit: Cell<Tick>,
     /// The number of waiting polls.
@@ -332,7 +332,7 @@ impl Consumer {
         Some((end? - it.position?.offset).max(0))
     }
 
-    /// Looks offsets up by time.
+    /// Looks up the offset that matches each partition's `OffsetSpec`, such as a timestamp, with a ListOffsets request.
     #[boxed]
     pub async fn list_offsets(
         &self,

@@ -180,17 +180,17 @@ pub(super) struct State {
     pub(super) partitions: BTreeMap<TopicPartition, Assigned>,
     /// Errors for the next polls to return.
     pub(super) errors: VecDeque<Error>,
-    /// The partition with which the next poll begins.
+    /// A round-robin counter that selects the assigned partition from which the next poll takes records first.
     pub(super) turn: usize,
     pub(super) next_version: u64,
-    /// Whether the program reads each partition at its own pace.
+    /// Whether the application polls partitions individually, and so may consume them at different rates.
     pub(super) is_polled_by_partition: bool,
     pub(super) reports_discontinuities: bool,
     /// Whether any partition may have a log discontinuity. If false, polls skip the search for one.
     pub(super) may_have_discontinuity: bool,
 }
 
-/// How many errors are kept for poll.
+/// The maximum number of errors that are queued for `poll` to return. Further errors are dropped.
 const MAX_ERRORS: usize = 100;
 
 impl State {

@@ -1,4 +1,4 @@
-//! Records one after the other, as a [`Stream`].
+//! Adapts a consumer to an asynchronous [`Stream`] that yields one record at a time.
 
 use std::borrow::Borrow;
 use std::fmt;
@@ -33,7 +33,7 @@ impl SharedRecord {
         SharedRecord { topic, partition, located }
     }
 
-    /// A record for tests.
+    /// Builds a record for tests, as if it had been fetched from this partition and offset.
     #[cfg(test)]
     pub(crate) fn sample(
         (topic, partition): (&str, i32),
@@ -60,7 +60,7 @@ impl SharedRecord {
         ConsumedRecord { topic: &self.topic, partition: self.partition, located: &self.located }
     }
 
-    /// The topic, without a copy of its name.
+    /// Returns a shared reference to the record's topic name, which avoids copying the string.
     pub(crate) fn shared_topic(&self) -> Arc<str> {
         Arc::clone(&self.topic)
     }
@@ -109,7 +109,7 @@ impl SharedRecord {
 /// the stream: a partition's error is returned once, and the other partitions continue.
 pub struct RecordStream<C> {
     consumer: C,
-    /// The pending wait, while no record is available.
+    /// The future that wakes the stream when records may have arrived; set only while no record is available.
     waiting: Option<Pin<Box<dyn Future<Output = ()>>>>,
 }
 

@@ -96,7 +96,7 @@ impl Assignor {
         };
         let mut writer = Writer::new();
         writer.i16(VERSION);
-        // Encoding cannot fail: topic names are short, and this version has all fields.
+        // Ignore the result. Encoding the subscription cannot fail: topic names are short, and this version has all its fields.
         let _ = message.encode(&mut writer, VERSION);
         writer.into_bytes()
     }

@@ -39,7 +39,7 @@ pub struct ConnectionMachine {
 }
 
 impl ConnectionMachine {
-    /// A connection that was just opened.
+    /// Creates the protocol state machine for a newly opened connection, before the broker's API versions are known.
     #[must_use]
     pub fn new(client_id: &str) -> ConnectionMachine {
         let machine = headwater_link::machine::ConnectionMachine::new(client_id);

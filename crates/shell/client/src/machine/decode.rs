@@ -105,7 +105,7 @@ pub struct RecordSpan<S> {
     pub leader_epoch: i32,
     /// The timestamp in milliseconds.
     pub timestamp: i64,
-    /// Whether the timestamp is the broker's.
+    /// Whether the record's timestamp type is LogAppendTime, which the broker sets.
     pub log_append_time: bool,
     /// The key's byte range in `source`.
     pub key: Option<Range<usize>>,
@@ -310,7 +310,7 @@ impl<B: Buffer> BatchReader<B> {
     }
 }
 
-/// A record as memory address ranges, used until its buffer can be shared.
+/// A decoded record whose key, value and headers are held as memory address ranges, until the buffer that contains them can be shared.
 struct Borrowed {
     offset: i64,
     timestamp: i64,
@@ -336,7 +336,8 @@ impl Borrowed {
         }
     }
 
-    /// Converts addresses to ranges in the buffer, which must not have moved.
+    /// Converts the memory addresses of a record's key, value and headers to byte ranges in the buffer that starts at address `base`. The
+    /// buffer must not have moved since decoding.
     fn locate<S: Clone>(
         self,
         base: usize,

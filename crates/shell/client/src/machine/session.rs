@@ -93,7 +93,7 @@ impl FetchSession {
         (self.id != 0).then_some(last)
     }
 
-    /// The topic with this id in the last request.
+    /// Resolves a topic id to its name, using the partitions of the session's last Fetch request.
     #[must_use]
     pub fn topic(&self, id: Uuid) -> Option<&str> {
         self.partitions.iter().find(|(_, wanted)| wanted.topic_id == id).map(|((topic, _), _)| topic.as_str())

@@ -27,7 +27,7 @@ use headwater_tls::Connector;
 /// A connection's key: the broker id, −1 minus the index of a bootstrap server, or `i32::MAX` minus the id of a coordinator.
 pub(crate) type NodeKey = i32;
 
-/// The key of a dedicated coordinator connection.
+/// Returns the connection pool key for a broker in its role as coordinator, so that coordinator requests get a separate connection.
 fn as_coordinator(node: i32) -> NodeKey {
     i32::MAX - node
 }
@@ -57,7 +57,7 @@ pub(crate) struct Inner {
     destinations: RefCell<BTreeMap<NodeKey, Destination>>,
     pub(crate) coordinators: RefCell<BTreeMap<(i8, String), i32>>,
     closed: Cell<bool>,
-    /// The start of the first metadata request since the last successful one.
+    /// The time since which the client has been requesting metadata without success.
     asking_since: Cell<Option<Tick>>,
     /// Whether coordinators get dedicated connections.
     own_coordinator: Cell<bool>,
@@ -315,7 +315,7 @@ impl Cluster {
         let version = versions.pick(ApiKey::Metadata, lowest, i16::MAX)?;
         let request = MetadataRequest {
             topics: match topics {
-                // In Metadata version 0, an empty list means all topics.
+                // Request all topics with a null list, or with an empty list in Metadata version 0.
                 Topics::All => (version > 0).then_some(()).map_or(Some(Vec::new()), |()| None),
                 Topics::None => Some(Vec::new()),
                 Topics::Named(names) => Some(names.iter().map(named).collect()),
@@ -359,7 +359,8 @@ impl Cluster {
         check_with(response.error_code, response.error_message.as_deref()).map(|()| response)
     }
 
-    /// Controllers do not support Metadata requests, so this builds the response from DescribeCluster.
+    /// Refreshes the cached cluster metadata from a controller. Controllers do not support Metadata requests, so the response is built
+    /// from DescribeCluster.
     async fn refresh_controllers(&self, link: &Link, deadline: Tick) -> Result<MetadataResponse> {
         let found = self.describe(link, DescribeClusterRequest::default(), deadline).await?;
         let node = |it: DescribeClusterBroker| MetadataResponseBroker {

@@ -33,7 +33,7 @@ const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
 
 impl Cluster {
-    /// A connection to the target; one attempt.
+    /// Finds the node for `target`, such as a partition leader or a coordinator, and returns a connection to it. Does not retry.
     #[boxed]
     pub(crate) async fn route(&self, target: &Target, deadline: Tick) -> Result<Link> {
         let node = match target {

@@ -1,4 +1,4 @@
-//! A record whose bytes stay with the caller.
+//! A producer record that borrows its key, value and headers, so that the caller need not allocate.
 
 use headwater_records::Header;
 

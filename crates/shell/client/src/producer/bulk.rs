@@ -1,4 +1,4 @@
-//! Many records of one partition with one acknowledgement, which saves the lookups and allocations of each record.
+//! Sends many records to one partition with a single delivery result, which avoids per-record lookups and allocations.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -19,7 +19,7 @@ pub(super) struct BulkCompletion {
 }
 
 impl BulkCompletion {
-    /// Takes the offset and timestamp of one record, or its error.
+    /// Merges one record's result into the result of a bulk send, which is the highest offset with its timestamp, or the first error.
     pub(super) fn settle(&self, written: Result<(i64, i64)>) {
         self.unsettled.set(self.unsettled.get() - 1);
         let outcome = &mut *self.outcome.borrow_mut();

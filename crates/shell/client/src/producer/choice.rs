@@ -21,7 +21,7 @@ struct TopicState {
     turn: u32,
 }
 
-/// Chooses partitions.
+/// Selects the partition for each produced record. Holds the configured partitioner and its per-topic state.
 #[derive(Debug)]
 pub(super) struct PartitionChooser {
     partitioner: Partitioner,

@@ -1,4 +1,4 @@
-//! The producer.
+//! The Kafka producer client, which batches records and sends them from a background task.
 //!
 //! [`Producer::send`] waits for the acknowledgement. [`Producer::enqueue`] waits only until the record is in a batch, and returns a
 //! [`Delivery`] to await or drop. [`Producer::send_with`] takes a callback. All wait up to `max.block.ms` while `buffer.memory` is
@@ -81,7 +81,7 @@ impl Record {
         self
     }
 
-    /// The same record for this partition.
+    /// Sets the partition to which the record is sent.
     #[must_use]
     pub fn with_partition(mut self, partition: i32) -> Record {
         self.partition = Some(partition);

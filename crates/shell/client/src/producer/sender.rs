@@ -332,7 +332,8 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
 
 enum PendingProduce {
     Answered(oneshot::Receiver<headwater_link::Result<Answer>>),
-    /// With `acks=0`, a request completes once it is written to the socket, so the limits on memory and in-flight requests still apply.
+    /// A Produce request with `acks=0`, which gets no response. It completes once it is written to the socket, so the limits on memory
+    /// and in-flight requests still apply.
     Unanswered(oneshot::Receiver<headwater_link::Result<()>>),
 }
 

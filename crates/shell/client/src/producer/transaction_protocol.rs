@@ -38,7 +38,7 @@ impl TransactionProtocol {
         }
     }
 
-    /// The Produce versions of this protocol.
+    /// Returns the range of Produce request versions that may be used with this transaction protocol version.
     pub(super) fn produce(self) -> RangeInclusive<i16> {
         self.since(12)
     }

@@ -45,7 +45,7 @@ pub(super) struct TransactionState {
     failure: RefCell<Option<Error>>,
     /// Whether the next transaction needs a new epoch, because the outcome of the last one or of its writes is unknown.
     needs_epoch: Cell<bool>,
-    /// A transaction that was dropped is being aborted.
+    /// Whether the producer is aborting a transaction that the application dropped without ending it.
     pub(super) is_ending: Cell<bool>,
     /// Wakes waiting tasks when adding partitions (`is_adding`) or aborting a dropped transaction (`is_ending`) has finished.
     pub(super) changed: Notify,

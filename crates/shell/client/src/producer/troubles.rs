@@ -22,7 +22,7 @@ impl LastErrors {
         self.identity = outcome.as_ref().err().cloned();
     }
 
-    /// Records the result of a Metadata request.
+    /// Stores the error of the latest Metadata request, or clears it if the request succeeded.
     pub(super) fn learned<T>(&mut self, outcome: &Result<T>) {
         self.metadata = outcome.as_ref().err().cloned();
     }

@@ -256,7 +256,8 @@ impl Core {
         self.changed.notify_waiters();
     }
 
-    /// One step of a poll.
+    /// Makes one non-blocking attempt of a poll: queues the acknowledgements for the previous records, and returns the next acquired
+    /// records, if any.
     fn next_records(self: &Rc<Self>) -> Result<Option<Arc<Acquired>>> {
         self.check_open()?;
         self.note_poll();

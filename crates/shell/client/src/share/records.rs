@@ -49,7 +49,7 @@ impl Slot {
 /// The records that one ShareFetch response acquired.
 #[derive(Default)]
 pub(super) struct Acquired {
-    /// The broker that holds the locks, and the generation of the session with it.
+    /// The id of the broker that holds the records' acquisition locks. The next field is the generation of the share session with it.
     pub node: i32,
     pub generation: u64,
     pub lock_duration: Duration,

@@ -302,8 +302,8 @@ impl Core {
         }
     }
 
-    /// Keeps the acquired records of whole batches. Acquired offsets without a record are acknowledged as gaps; from a corrupt batch
-    /// on they are released, so the delivery limit ends the attempts.
+    /// Decodes one partition's batches from a ShareFetch response, keeping only the acquired records. Acquired offsets without a record
+    /// are acknowledged as gaps. Those from a corrupt batch onward are released, so that the delivery count limit ends the retries.
     fn read_records(
         &self,
         (topic, partition): (&Arc<str>, TopicIdPartition),

@@ -1,4 +1,4 @@
-//! Administration for tasks on any thread and executor.
+//! An admin client handle that can be used from any thread and any async executor.
 
 use std::fmt;
 use std::rc::Rc;

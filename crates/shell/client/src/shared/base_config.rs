@@ -67,7 +67,7 @@ impl BaseConfig {
         AdminBuilder { options: self.options.for_role(Role::Admin) }
     }
 
-    /// A builder of a producer.
+    /// Returns a producer builder that starts from this shared configuration.
     pub fn producer(&self) -> ProducerBuilder {
         ProducerBuilder { options: self.options.for_role(Role::Producer) }
     }

@@ -93,7 +93,7 @@ pub struct MemberDescription {
     pub client_id: String,
     /// The client's host.
     pub host: String,
-    /// The assigned partitions.
+    /// The partitions assigned to the group member.
     pub assignment: Vec<TopicPartition>,
 }
 

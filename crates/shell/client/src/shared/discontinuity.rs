@@ -1,4 +1,4 @@
-//! The position checks of a [`SharedConsumer`].
+//! The methods with which a [`SharedConsumer`] detects and resumes after recreated topics, truncated logs and deleted records.
 
 use headwater_base::TopicPartition;
 use headwater_macros::boxed;

@@ -172,7 +172,7 @@ pub struct GroupMember {
     shared: Arc<Shared>,
     /// Dropping this sender makes the background task leave the group.
     stop: oneshot::Sender<()>,
-    /// Completes when the task has ended.
+    /// Receives the result of leaving the group when the member's background task ends.
     left: Option<oneshot::Receiver<Result<()>>>,
     /// Keeps the client thread alive.
     _thread: ClientThread,

@@ -1,4 +1,4 @@
-//! A producer for many threads.
+//! A thread-safe Kafka producer that many threads can share, and its builder.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -145,7 +145,7 @@ enum Item {
     Mark(oneshot::Sender<()>),
 }
 
-/// A command for the task that owns the producer.
+/// A message to the task that owns the producer: add a topic's record queue, flush, close, or report the counters.
 enum Command {
     Lane(mpsc::Receiver<Item>),
     Flush(oneshot::Sender<()>),
@@ -155,7 +155,7 @@ enum Command {
 
 /// The capacity of each topic's queue, in records.
 const LANE: usize = 1_024;
-/// The capacity of the command queue.
+/// The capacity of the channel that carries control requests, such as flush and close, to the task that owns the producer.
 const COMMANDS: usize = 64;
 
 struct Inner {
@@ -388,7 +388,7 @@ async fn serve(
     }
 }
 
-/// Passes a topic's records to the producer in order.
+/// Drains one topic's send queue, passing its records to the producer in order.
 async fn lane(producer: Producer, mut items: mpsc::Receiver<Item>) {
     while let Some(item) = items.recv().await {
         match item {

@@ -1,4 +1,4 @@
-//! Records that own their bytes.
+//! Consumer record types that own their data instead of borrowing it from a fetch response.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,7 +15,7 @@ pub struct ConsumerRecord {
     pub topic: Arc<str>,
     /// The id of the topic when the record was fetched; zero with brokers before Kafka 3.1.
     pub topic_id: Uuid,
-    /// The partition.
+    /// The index of the partition from which the record was consumed.
     pub partition: i32,
     /// The record's offset.
     pub offset: i64,
@@ -50,7 +50,7 @@ impl ConsumerRecord {
         }
     }
 
-    /// Copies of a batch's records.
+    /// Copies each record of a polled batch into an owned record.
     pub(super) fn copy_all(mut batch: Batch) -> impl Iterator<Item = ConsumerRecord> {
         std::iter::from_fn(move || batch.pop_front()).map(|record| ConsumerRecord::copy_of(&record))
     }

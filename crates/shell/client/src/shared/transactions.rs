@@ -1,4 +1,4 @@
-//! Transactions of a task on any thread and executor.
+//! A transactional producer handle that can be used from any thread and any async executor.
 //!
 //! ```no_run
 //! # use headwater_client::{Record, Result, shared::{SharedConsumer, SharedProducer}};

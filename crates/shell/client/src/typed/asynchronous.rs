@@ -22,7 +22,7 @@ pub struct Field<'a> {
 }
 
 impl<'a> Field<'a> {
-    /// The key or the value of a record of this topic.
+    /// Identifies the record part (key or value) and the topic for a serializer or deserializer call.
     #[must_use]
     pub fn new(topic: &'a str, part: Part) -> Field<'a> {
         Field { topic, part }
@@ -121,7 +121,7 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
         &self.name
     }
 
-    /// A record with a key and a value.
+    /// Serializes `key` and `value` into a producer record for this topic.
     ///
     /// # Errors
     /// As [`AsyncTopic::record_of`].

@@ -31,7 +31,7 @@ pub trait Format<T>: Serializer<T> + Deserializer<T> + Send + Sync {}
 
 impl<T, F: Serializer<T> + Deserializer<T> + Send + Sync> Format<T> for F {}
 
-/// Bytes as they are (`ByteArraySerializer`).
+/// The format that passes bytes through unchanged, like Kafka's `ByteArraySerializer`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Bytes;
 

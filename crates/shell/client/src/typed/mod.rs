@@ -79,7 +79,7 @@ pub enum Part {
 /// it. To read it again, seek to [`Unreadable::place`] and its offset.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct Unreadable {
-    /// The part that could not be decoded.
+    /// Whether it was the record's key or its value that could not be deserialized.
     pub part: Part,
     /// The deserializer's error message.
     pub why: String,

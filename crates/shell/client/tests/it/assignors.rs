@@ -194,7 +194,8 @@ fn cooperative_members_get_nothing_that_another_still_reads() {
     }
 }
 
-/// A thousand members and ten thousand partitions: first all at once, then one more member.
+/// Checks the sticky assignor's speed with 1,000 members and 10,000 partitions, for the initial assignment and after one more member
+/// joins.
 #[test]
 fn a_large_group_is_assigned_quickly() {
     let topics: BTreeMap<String, i32> = (0..100).map(|index| (format!("t{index:02}"), 100)).collect();

@@ -1,4 +1,4 @@
-//! Runs `testdata/consumer_member.txt`.
+//! Tests the client's KIP-848 group member state machine with the script `testdata/consumer_member.txt`.
 //!
 //! Topics are `a`, `b`, …, with ids 1, 2, …. `known a b` sets the names in the consumer's metadata (initially the first three).
 //! Partitions are written `a0`.
@@ -116,7 +116,7 @@ impl World {
                 let said = self.member.leave().map_or("nothing".to_owned(), |it| request(&it));
                 return vec![said, format!("{:?}", self.member.state())];
             }
-            // Script syntax: `ok NOW EPOCH [partitions…]` or `same NOW EPOCH`.
+            // Simulate a heartbeat response: `ok NOW EPOCH [partitions…]` carries an assignment, and `same NOW EPOCH` has none.
             "ok" | "same" => {
                 let response = ConsumerGroupHeartbeatResponse {
                     member_epoch: words[2].parse().unwrap(),

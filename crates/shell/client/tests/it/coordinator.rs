@@ -29,7 +29,7 @@ pub enum End {
 /// The coordinator's state for the transactional id.
 #[derive(Default)]
 pub struct TransactionCoordinator {
-    /// `transaction.version`.
+    /// The finalized `transaction.version` feature level that the mock broker reports.
     pub level: i16,
     epoch: i16,
     /// The previous epoch, with which a producer may retry InitProducerId.

@@ -8,7 +8,7 @@ use rusqlite::Connection;
 use crate::mock::{self, Shared};
 use crate::released::{finished, program};
 
-/// Orders in each of the two partitions.
+/// The number of order records that the test produces to each of the two partitions.
 const ORDERS: i64 = 15;
 
 /// The total of a partition's orders. Each partition has one customer, with amounts 1, 2, 3 and so on.

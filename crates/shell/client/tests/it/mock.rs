@@ -40,7 +40,7 @@ pub struct Topic {
     pub partitions: Vec<Log>,
 }
 
-/// A group and its member, if it has one.
+/// The mock broker's state of a consumer group, which has at most one member.
 #[derive(Default)]
 pub struct Group {
     pub generation: i32,
@@ -63,7 +63,7 @@ pub struct State {
     pub highest: BTreeMap<i16, i16>,
     /// Error codes to inject into the next responses of each API.
     pub refusals: BTreeMap<i16, VecDeque<ErrorCode>>,
-    /// Every request, by API and version.
+    /// The API key and version of every request that the mock broker has received.
     pub asked: Vec<(ApiKey, i16)>,
     /// The partition count of auto-created topics; `None` disables auto-creation.
     pub creates: Option<usize>,
@@ -524,7 +524,7 @@ pub async fn serve(runtime: Runtime, listener: Listener, state: Shared) {
 pub struct World {
     /// The runtime of the clients' host.
     pub runtime: Runtime,
-    /// `bootstrap.servers`.
+    /// The mock broker's address, for the test clients' `bootstrap.servers`.
     pub bootstrap: String,
     pub broker: Shared,
 }

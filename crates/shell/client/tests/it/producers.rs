@@ -1,4 +1,4 @@
-//! Producers against a broker in memory.
+//! Tests the producer client against an in-memory mock broker.
 
 use std::error::Error as _;
 use std::time::Duration;

@@ -86,7 +86,7 @@ fn automatic_commits_leave_out_what_is_still_being_processed() {
             assert_eq!(consumer.next().await.unwrap().offset, expected);
             world.runtime.sleep(Duration::from_millis(200)).await;
         }
-        // Requesting the fifth record marked four as processed. The fifth is in progress, and three more are unread.
+        // Expect offset 4: requesting the fifth record marked only the first four as processed, although eight were fetched.
         assert_eq!(committed(&world), Some(4));
         consumer.close().await.unwrap();
         assert_eq!(committed(&world), Some(5), "what was taken counts as processed at the end");

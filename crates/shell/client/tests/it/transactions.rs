@@ -106,7 +106,7 @@ fn a_running_producer_detects_a_change_of_transaction_version() {
         write_and_commit(&world, &mut producer).await;
         assert_eq!(versions(&world, ApiKey::EndTxn), [4]);
         world.runtime.sleep(IDLE).await;
-        // The first of these transactions still uses the old protocol, because it begins before the reconnect.
+        // Run three transactions. The first still uses the old protocol, because it begins before the producer reconnects.
         write_and_commit(&world, &mut producer).await;
         write_and_commit(&world, &mut producer).await;
         write_and_commit(&world, &mut producer).await;

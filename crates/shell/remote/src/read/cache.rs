@@ -18,14 +18,14 @@ use crate::replica::Waiters;
 const UNREAD_PROTECTION: Duration = Duration::from_secs(5);
 /// How long a partly read entry is protected after each read, by default.
 const READ_PROTECTION: Duration = Duration::from_millis(400);
-/// How long after its protection a partly read entry yields to a read-ahead.
+/// How long after its eviction protection ends a partly read cache entry may be evicted to make room for prefetched data.
 const STALE_AFTER: Duration = Duration::from_secs(5);
-/// How long after its protection an entry is dropped even if there is space.
+/// How long an unused cache entry is kept after it becomes evictable. It is then dropped even if the cache has space.
 const IDLE_AFTER: Duration = Duration::from_secs(60);
 /// The maximum number of entries, which bounds the linear searches.
 const MAX_ENTRIES: u64 = 1024;
 
-/// A segment id and a window number.
+/// The key of the remote read cache: a segment id, and the index of a downloaded byte range (window) of that segment.
 pub(super) type Key = (Uuid, usize);
 
 enum State<T> {
@@ -106,7 +106,7 @@ impl<T> Cache<T> {
         protected.map(|it| it.bytes).sum::<u64>() + self.charge(bytes) <= self.capacity
     }
 
-    /// Looks up an entry, or reserves `bytes` for it.
+    /// Looks up data downloaded from remote storage. On a cache miss, tries to reserve `bytes` for the download.
     pub(super) fn get(&mut self, key: Key, bytes: u64, need: Need<'_>, now: Tick) -> Lookup<T> {
         let Some(at) = self.entries.iter().position(|entry| entry.key == key) else {
             return self.reserve(key, bytes, need, now);
@@ -131,7 +131,7 @@ impl<T> Cache<T> {
         }
     }
 
-    /// The space that an entry counts for. One that exceeds the cache takes all of it.
+    /// The cache space accounted to an entry of `bytes`: at least `1 / MAX_ENTRIES` of the capacity, and at most the whole capacity.
     fn charge(&self, bytes: u64) -> u64 {
         bytes.clamp(self.capacity / MAX_ENTRIES, self.capacity)
     }
@@ -183,7 +183,7 @@ impl<T> Cache<T> {
         }
     }
 
-    /// Ends the protection of an entry that its reader no longer needs.
+    /// Marks a cache entry as fully read, so that it can be evicted, and wakes the reads that wait for cache space.
     pub(super) fn consume(&mut self, key: Key) {
         if let Some(entry) =
             self.entries.iter_mut().find(|it| it.key == key && matches!(it.state, State::Ready(_)))
@@ -216,7 +216,7 @@ mod tests {
         (Uuid(1), window)
     }
 
-    /// A cache that two unread entries fill.
+    /// Creates a cache that is filled to capacity by two downloaded entries, neither of which has been read yet.
     fn full() -> Cache<usize> {
         let mut cache = Cache::new(100);
         for window in 0..2 {

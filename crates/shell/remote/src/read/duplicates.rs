@@ -17,7 +17,7 @@ impl Reader {
         loop {
             let mut search = replica.partition.next_batch_search().await;
             let Some(local) = replica.partition.view() else { continue };
-            // Box the search, so that an idle replica's task stays small.
+            // Box the large future that searches remote segments for duplicates, so that an idle replica's task uses little memory.
             match Box::pin(self.search_backwards(&replica, &local, &mut search)).await {
                 Ok(()) => replica.partition.finish_batch_search(&local, &search),
                 Err(error) => _ = self.fail(&replica, search.before() + -1, error),
@@ -36,7 +36,7 @@ impl Reader {
             let last = search.before() + -1;
             let span = remote.span_at(last).ok_or(RemoteError::Gap(last..last + 1))?;
             let open = self.wait(&|fetch| self.segment(&span.segment, Need::Now(Some(fetch)))).await?;
-            // The index may name the window before the one with the offset.
+            // Scan the segment's byte ranges backwards, starting one later: the index may point to the range before the offset's.
             for number in (0..open.index.window_count().min(open.index.window_for(last) + 2)).rev() {
                 let window = self.wait(&|fetch| self.window(&open, number, Need::Now(Some(fetch)))).await?;
                 search.scan(&window.0.bytes);

@@ -140,7 +140,8 @@ impl<'a> RemoteRead<'a> {
         Ok(None)
     }
 
-    /// Adds the requested batches to `read`. If compaction has left the rest of the span empty, returns the offset after it instead.
+    /// Adds the requested batches from a remote segment to `read`. If compaction has emptied the rest of the offset range that the
+    /// segment serves, returns the end of that range instead.
     fn fill(
         &self,
         read: &mut PartitionRead,
@@ -224,7 +225,7 @@ impl<'a> RemoteRead<'a> {
             if next == offsets.start || span.segment.has_aborts {
                 let open = self.reader.segment(&span.segment, self.need)?;
                 open.index.collect_aborted(next..span.offsets.end, offsets.end, &mut found);
-                // The producer state at the end of a segment says nothing about a log that diverges before it.
+                // Stop if all transactions in the range end by this segment's end, unless the log diverges from the segment before that.
                 if open.index.decided_end >= offsets.end && span.offsets.end == span.segment.offsets.end {
                     break;
                 }

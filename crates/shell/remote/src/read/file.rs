@@ -1,4 +1,5 @@
-//! Presents a downloaded window as a read-only file, so that responses and share groups handle it like a local segment.
+//! Presents a downloaded range of a remote segment as a read-only file, so that Fetch responses and share groups can treat it like a
+//! local segment.
 
 use std::any::Any;
 use std::io::{self, IoSlice};

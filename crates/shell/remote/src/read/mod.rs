@@ -39,12 +39,12 @@ const RUN_PROTECTION: Duration = Duration::from_secs(10);
 const INDEX_CACHE_BYTES: u64 = 32 << 20;
 /// Limits the downloads of index objects, which are much larger than the part that is cached.
 const CONCURRENT_INDEX_DOWNLOADS: u64 = 8;
-/// How long a failed download is withheld from readers, so that their retries do not overload the store.
+/// The delay before a failed download is reported to readers, so that their retries do not overload the object store.
 const FAILURE_DELAY: Duration = Duration::from_millis(250);
 
 /// Why a read has no result.
 enum Miss {
-    /// A download or the metadata is pending.
+    /// The remote read has no result yet, because it is waiting for a download or for the remote log metadata.
     Pending,
     /// The read needs the local disk, which the calling thread must not wait for.
     NotCached,
@@ -205,7 +205,7 @@ impl Reader {
         let open = move || {
             let index = WindowIndex::new(&segment, &indexes, window_bytes);
             let index = index.map_err(|error| invalid(&segment, ObjectKind::Indexes, &error))?;
-            // Cap the charge, because a `read_committed` fetch needs the indexes of several segments at once.
+            // Count at most 1/16 of the index cache for this entry: a `read_committed` fetch needs several segments' indexes at once.
             let bytes = index.memory_bytes().min(INDEX_CACHE_BYTES / 16);
             let window_ends = Mutex::new(vec![None; index.window_count()]);
             Ok((OpenSegment { segment, manifest, index, window_ends }, bytes))
@@ -219,7 +219,7 @@ impl Reader {
         extent: Extent,
     ) -> Result<(WindowFile, u64), RemoteError> {
         let (context, batches) = (&self.context, extent.bytes(&open.index));
-        // Also download the next batch's base offset, which shows whether that of the window's last batch is too high.
+        // Also download the next batch's base offset (8 bytes), to detect a corrupt, too high base offset in the last batch.
         let range = batches.start..(batches.end + size_of::<i64>() as u64).min(open.segment.bytes);
         let stored = open.manifest.stored_range(range.clone());
         let stored = stored.map_err(|error| invalid(&open.segment, ObjectKind::Manifest, &error))?;

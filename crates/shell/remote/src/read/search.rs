@@ -50,7 +50,7 @@ impl Reader {
         let remote = self.wait(&|fetch| replica.remote_log(&local, Some(fetch)).ok_or(Miss::Pending)).await;
         let remote = remote.map_err(|error| self.fail(replica, offsets.start, error))?;
         let TimeQuery::From(timestamp) = query else {
-            // A segment's largest timestamp may belong to a deleted record, so smaller ones are tried after it.
+            // Try the segments' max timestamps in descending order, because the largest may belong to a record that was deleted.
             let mut candidates = local_match.map_or(0, |(found, _)| found.timestamp)..=i64::MAX;
             let timestamps =
                 || remote.spans_from(offsets.start).iter().map(|span| span.segment.max_timestamp);

@@ -14,9 +14,11 @@ use headwater_runtime::{DirEntry, Disk, DiskFile, IoPool, OpenMode, Runtime};
 use super::{MAX_WHOLE_BYTES, ObjectStore, StoreError, StoreFuture};
 
 const THREADS: usize = 4;
-/// Limits the memory of abandoned writes while the file system hangs.
+/// The queue capacity of the directory store's I/O thread pool. It bounds the memory that abandoned writes hold while the file system
+/// hangs.
 const QUEUE: usize = 4;
-/// A concurrent deletion can remove a new directory while it is empty.
+/// How often creating an object's file is attempted. Retries are needed because a concurrent deletion can remove the new, still empty
+/// parent directory.
 const CREATE_ATTEMPTS: usize = 8;
 const TEMPORARY_SUFFIX: &str = ".part";
 
@@ -56,7 +58,7 @@ impl DirectoryStore {
             }
             let failed = |error: io::Error| StoreError::Failed(error.to_string());
             let result = operation(&*runtime.disk(&root).map_err(failed)?, &path);
-            // The absence of a file means nothing if the root has disappeared in the meantime.
+            // Check that the store's root directory still exists, so that its loss is not reported as a missing object.
             runtime.disk(&root).map_err(failed)?;
             result.map_err(|error| match error.kind() {
                 ErrorKind::NotFound => StoreError::NotFound,
@@ -94,7 +96,8 @@ impl ObjectStore for DirectoryStore {
         )
     }
 
-    /// A part's tag is its size.
+    /// Appends one part of a multipart upload to the upload's temporary file. Returns the part's size as its tag (the equivalent of an S3
+    /// ETag).
     fn put_part(&self, key: &str, upload: &str, _: usize, bytes: Vec<u8>) -> StoreFuture<String> {
         let put = move |disk: &dyn Disk, path: &str| {
             append(&*disk.open(path, OpenMode::Existing)?, &bytes).map(|()| bytes.len().to_string())
@@ -213,7 +216,8 @@ fn create(disk: &dyn Disk, path: &str) -> io::Result<Arc<dyn DiskFile>> {
     disk.open(path, OpenMode::CreateNew)
 }
 
-/// Syncs each part, because one sync of a whole segment could exceed the time limit of a request.
+/// Appends one part of an upload to the file and syncs it. A single sync of the whole segment at the end could exceed the store request
+/// timeout.
 fn append(file: &dyn DiskFile, bytes: &[u8]) -> io::Result<()> {
     file.write_at(bytes, file.len()?)?;
     file.sync_data()
@@ -221,7 +225,7 @@ fn append(file: &dyn DiskFile, bytes: &[u8]) -> io::Result<()> {
 
 fn publish(disk: &dyn Disk, temporary: &str, path: &str) -> io::Result<()> {
     disk.rename(temporary, path)?;
-    // Another broker may have created the directories without syncing them yet.
+    // Sync every ancestor directory of the object, because another broker may have created them without syncing them yet.
     directories(path).rev().chain([""]).try_for_each(|directory| disk.sync_dir(directory))
 }
 

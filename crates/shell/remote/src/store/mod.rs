@@ -22,7 +22,7 @@ pub enum StoreError {
     Failed(String),
 }
 
-/// The response to a request. Polling it must not block, and dropping it abandons the request.
+/// The future for the result of an object store request. Polling it must not block, and dropping it abandons the request.
 pub type StoreFuture<T> = LocalBoxFuture<'static, Result<T, StoreError>>;
 
 /// A bucket or a directory that all brokers share. Keys are relative to the store's configured prefix.
@@ -39,7 +39,8 @@ pub trait ObjectStore: Debug + Send + Sync {
     /// Uploads a part and returns its tag. Parts are sent one at a time from index 0, and all but the last have the same size.
     fn put_part(&self, key: &str, upload: &str, index: usize, bytes: Vec<u8>) -> StoreFuture<String>;
 
-    /// Creates or replaces the object from the parts with these tags.
+    /// Completes a multipart upload, creating or replacing the object. `tags` are the identifiers that the store returned for the
+    /// uploaded parts.
     fn complete_upload(&self, key: &str, upload: &str, tags: Vec<String>) -> StoreFuture<()>;
 
     /// Discards all incomplete writes of this key, including those of other processes.

@@ -1,4 +1,5 @@
-//! Runs the tasks of each tiered replica. `retention` never waits for the store, so it continues during its outages.
+//! Runs the background tasks of each tiered replica. The `retention` task never waits for the object store, so it keeps running during an
+//! object store outage.
 
 mod retention;
 mod sweeper;
@@ -120,7 +121,7 @@ fn start_added(
     }
 }
 
-/// The pauses between the rounds of a task.
+/// Determines how long a periodic tiered storage task waits between runs, including the backoff after failures.
 struct Schedule<'a> {
     context: &'a Context,
     retries: Delays,

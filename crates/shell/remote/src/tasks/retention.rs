@@ -14,7 +14,8 @@ use crate::error::RemoteError;
 use crate::read::Reader;
 use crate::replica::{Activity, Replica, Tiers};
 
-/// The share of the task interval for which replicas reuse each other's read of the metadata topic.
+/// A replica's retention check reuses another replica's read of the remote log metadata topic if it is no older than the task interval
+/// divided by this number.
 const SHARED_READ_DIVISOR: u32 = 30;
 
 pub(super) async fn run(context: Arc<Context>, reader: Arc<Reader>, replica: Arc<Replica>) {

@@ -1,8 +1,8 @@
 //! Deletes the remote segments of deleted topics.
 //!
-//! Each broker that sees the topic of one of its replicas disappear marks that partition in the metadata topic. The leader of the
-//! metadata partition does so too, because all replicas may be down, and then deletes the listed objects. An unknown topic id alone is
-//! never enough: this broker's cluster metadata may lag, or the records may have been copied from another cluster.
+//! When a topic is deleted, each broker with a replica marks that partition as deleted in the remote log metadata topic. The leader of
+//! the metadata partition does so too, in case all replicas are down, and then deletes the segments' objects. An unknown topic id alone
+//! never triggers deletion: this broker's cluster metadata may lag, or the metadata records may have been copied from another cluster.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -25,7 +25,8 @@ const MAX_REFUSALS: usize = 16;
 pub(super) struct Sweeper<'a> {
     pub(super) context: &'a Context,
     pub(super) images: watch::Receiver<Arc<Image>>,
-    /// The topic name and id of the tiered replicas that have left this broker and are not marked yet.
+    /// The topic names and partition ids of tiered replicas that were removed from this broker and may still need a partition deletion
+    /// record in the remote log metadata.
     pub(super) removed: RefCell<Vec<(String, TopicIdPartition)>>,
     pub(super) removal: Notify,
 }
@@ -56,13 +57,15 @@ impl Sweeper<'_> {
         select2(mark, sweep).await;
     }
 
-    /// Marks the removed replicas whose topic was deleted, and forgets the reassigned ones. Returns whether none are left.
+    /// For each tiered replica removed from this broker, writes a partition deletion record to the remote log metadata if its topic was
+    /// deleted; a reassigned replica needs none. Returns whether all were handled.
     async fn mark_deleted(&self) -> bool {
         let (context, node) = (self.context, self.context.storage.config().node_id);
         for (topic, id) in self.removed.take() {
             let image = self.images.get();
             let is_settled = match image.topics.partition(id.topic_id, id.partition) {
-                // A log is removed before the image with the cause is published, so the cause is still unknown.
+                // If the metadata still lists this replica, retry later: the deletion or reassignment that removed it is not published
+                // yet.
                 Some(known) => !known.replicas.contains(&node),
                 None => {
                     let record =
@@ -77,7 +80,8 @@ impl Sweeper<'_> {
         self.removed.borrow().is_empty()
     }
 
-    /// Returns whether it succeeded. `previous` is the cluster metadata from before the last successful sweep.
+    /// Deletes the remote segments of deleted topics, for each remote log metadata partition that this broker leads, and returns whether
+    /// it succeeded. `previous` is the cluster metadata from before the last successful pass.
     async fn sweep(&self, previous: &Image) -> bool {
         let Some(topic) = self.context.storage.partitions.topic(METADATA_TOPIC) else { return true };
         let mut has_succeeded = true;

@@ -27,7 +27,8 @@ struct UnfinishedCopy {
     segment: RemoteSegment,
     /// The [generation](LogView::generation) of the log that the segment was read from.
     generation: u64,
-    /// A retry must write the same bytes, because a write of a failed attempt may reach the store after it.
+    /// The checksums of the segment's indexes in the failed upload. A retry must upload identical bytes, because a delayed write from the
+    /// failed attempt may overwrite its objects.
     index_checksums: [u32; 5],
     /// The objects are verified and are not written again, because COPY_SEGMENT_FINISHED may already be committed.
     is_verified: bool,
@@ -59,7 +60,7 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
     };
     let mut schedule = Schedule::new(&context);
     loop {
-        // Box the round, so that an idle replica's task stays small.
+        // Box the large future that uploads and deletes segments, so that an idle replica's task uses little memory.
         let [deleted, copied] = Box::pin(transfers.round()).await;
         let (mut has_failed, mut has_progressed) = (false, false);
         for (activity, outcome) in [(Activity::Delete, deleted), (Activity::Copy, copied)] {
@@ -77,7 +78,8 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
 }
 
 impl Transfers<'_> {
-    /// Deletes some segments and copies one. Returns for each of the two whether there was anything to do.
+    /// If this replica leads, deletes some remote segments and uploads one local segment. Returns one result for the deletion and one for
+    /// the upload, each true if there was work to do.
     async fn round(&mut self) -> [Result<bool, RemoteError>; 2] {
         let max_age =
             if self.replica.partition.leads() { Duration::ZERO } else { self.context.values().task_interval };
@@ -196,7 +198,7 @@ impl Transfers<'_> {
         let Some(from) = self.next_copy(tiers).await? else { return Ok(false) };
         let _permit = context.transfers.acquire(1).await;
         if let Some(failed) = self.unfinished.as_ref().filter(|it| !it.is_verified) {
-            // Discard the parts first: if the store is still unavailable, the segment is then not read from disk again.
+            // Abort the failed multipart upload first, so that the segment is not read from disk again if the store is still down.
             segments::abort_upload(context, &failed.segment).await.inspect_err(|_| {
                 context.counters.copy_requests.add_shared(1);
                 context.counters.copy_errors.add_shared(1);

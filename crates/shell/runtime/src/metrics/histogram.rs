@@ -13,7 +13,7 @@ const SUB_BITS: u32 = 2;
 const SUB: usize = 1 << SUB_BITS;
 /// The range of the histogram as a power of two: durations of 2^36 µs (19 hours) or more go into the last bucket.
 const DOUBLINGS: usize = 36;
-/// The number of buckets.
+/// The number of buckets in each histogram.
 pub const BUCKETS: usize = SUB * DOUBLINGS;
 
 /// A histogram with one writer, or with several that all use [`Histogram::record_shared`].
@@ -161,7 +161,7 @@ mod tests {
         let before = all.clone();
         histogram.record_shared(Duration::from_secs(3));
         histogram.add_to(&mut all);
-        // `all` now contains the first ten thousand values twice.
+        // `add_to` has added the original 10,000 values to `all` again, so the difference is those plus the new one.
         assert_eq!(all.since(&before).count(), 10_001);
     }
 }

@@ -60,7 +60,7 @@ static CROWDED: Notify = Notify::const_new();
 pub(crate) async fn files_crowded() {
     loop {
         let mut told = pin!(CROWDED.notified());
-        // Register before checking, so that no notification is missed.
+        // Register for the notification before checking the open file count, so that one sent in between is not missed.
         told.as_mut().enable();
         let (open, most) = open_files();
         if open > most / 2 {

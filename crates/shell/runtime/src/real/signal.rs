@@ -1,4 +1,4 @@
-//! Signals, limits and the name of the machine.
+//! Operating system calls for shutdown signals, process resource limits and the host name.
 
 use crate::sync::{Either3, select3};
 use crate::types::Signal;

@@ -232,7 +232,7 @@ impl Executor {
         }
     }
 
-    /// Takes all tasks of a node away from the executor.
+    /// Removes all tasks of a simulated node from the executor and returns them.
     pub(crate) fn take_tasks(&self, node: u32) -> Vec<Task> {
         let mut taken = Vec::new();
         for (index, slot) in self.slots.borrow_mut().iter_mut().enumerate() {

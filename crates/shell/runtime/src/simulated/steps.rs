@@ -35,11 +35,11 @@ pub struct InterleavingCounts {
     pub locks_met: u64,
 }
 
-/// Why a job has stopped running.
+/// Why a simulated I/O job has stopped running: it reached a disk call, blocked on a lock, or ended.
 enum Stop {
     /// Paused at a disk call.
     AtDisk { sync: bool },
-    /// Blocked on a lock; `again` if the step made no other progress.
+    /// The simulated I/O job is blocked on a lock. `again` means that it only retried the lock and made no other progress.
     AtLock { again: bool },
     /// The job has completed or panicked.
     Over(std::thread::Result<()>),
@@ -62,7 +62,7 @@ pub(crate) struct Running {
     pool: u64,
     worker: Worker,
     job: Option<Job>,
-    /// The remainder of the job's simulated duration, which is spent in its first sync.
+    /// The remaining simulated duration of the I/O job. It elapses when the job first syncs a file.
     time_left: u64,
 }
 
@@ -182,7 +182,7 @@ impl World {
     }
 }
 
-/// The maximum duration of a step other than a sync.
+/// The maximum virtual time that one step of a simulated I/O job takes, unless that step is an fsync.
 const STEP: Duration = Duration::from_micros(60);
 
 impl Shared {
@@ -268,7 +268,7 @@ impl Shared {
 }
 
 impl SimNode {
-    /// Randomly pauses a job at a disk change.
+    /// If called from a simulated I/O job that is modifying the disk, pauses the job at random so that other work can interleave.
     pub(super) fn pause_at_change(&self) {
         if is_job() && self.chance_of_stop() {
             stop_at_disk(false);
@@ -305,7 +305,7 @@ impl SimNode {
         world.syncing.swap_remove(index);
     }
 
-    /// Counts a write if it overlaps a sync of the same file.
+    /// Updates the simulation's count of writes that happen while the same file is being synced.
     pub(super) fn write_meets_syncs(&self, file: u64) {
         let mut world = self.shared.world();
         let meets = world.syncing.contains(&file);

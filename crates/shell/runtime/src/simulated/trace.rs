@@ -24,7 +24,7 @@ pub(crate) enum Kind {
     Fault,
 }
 
-/// One run's trace.
+/// The hash and the count of the events in one simulation run.
 pub(crate) struct Trace {
     hash: u64,
     events: u64,

@@ -51,7 +51,7 @@ pub struct SimConfig {
     pub planted: PlantedBug,
     /// One page cache check in this many reports a miss; 0 for never.
     pub cold_read_one_in: u64,
-    /// How much a timer may be late.
+    /// The maximum delay with which a simulated timer fires after its deadline.
     pub timer_delay: Duration,
     /// The wall clock at the start, in milliseconds since 1970.
     pub wall_clock_start_ms: i64,
@@ -129,7 +129,7 @@ impl Shared {
 pub(crate) type EventKey = (u64, u64);
 
 pub(crate) enum Event {
-    /// A sleep is over.
+    /// A sleeping task's deadline has passed, so the simulation must wake the task.
     Timer { node: u32, waker: Waker },
     /// A pool thread completes a job or, with stepped jobs, starts one that takes another `time_left`.
     Job { pool: u64, job: Job, time_left: u64 },
@@ -151,7 +151,7 @@ pub(crate) struct Effect {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Power {
-    /// The process runs.
+    /// The simulated node's process is running.
     Running,
     /// The process has exited; the host refuses and resets connections.
     ProcessGone,
@@ -204,7 +204,7 @@ pub(crate) struct World {
     pub(crate) config: SimConfig,
     pub(crate) now: u64,
     sequence: u64,
-    /// The node of the last event.
+    /// The id of the simulated node on which the most recent simulation event ran.
     pub(crate) acting: u32,
     pub(crate) random: Random,
     pub(crate) events: BTreeMap<EventKey, Event>,
@@ -266,7 +266,7 @@ impl World {
 }
 
 impl SimNode {
-    /// Locks the simulation state, unless this handle's incarnation has ended.
+    /// Locks the simulation state. Returns `None` if the simulated process that owns this handle has ended.
     pub(crate) fn alive(&self) -> Option<MutexGuard<'_, World>> {
         let mut world = self.shared.world();
         (world.node(self.node).life == self.life).then_some(world)

@@ -46,10 +46,10 @@ pub struct Closed;
 /// sets it before it starts its first job that can be paused.
 pub(crate) static ON_CONTENTION: OnceLock<fn(bool) -> bool> = OnceLock::new();
 
-/// Locks a mutex; a poisoned one means that another thread panicked, which is a bug that ends the process anyway.
+/// Locks a mutex and ignores poisoning, because a panic in another thread is a bug that ends the process anyway.
 ///
-/// Use this for every access to a mutex that an I/O job holds while it changes or syncs files. In the simulation such a job can be
-/// paused, and this function resumes it.
+/// Use this `lock` function for every mutex that an I/O job holds while it changes or syncs files. The simulation can pause such a job,
+/// and on contention this function resumes the job instead of deadlocking.
 pub fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     let mut again = false;
     loop {

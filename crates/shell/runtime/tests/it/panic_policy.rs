@@ -1,4 +1,5 @@
-//! A panic ends the process, except where it is exempt. Each case runs in a child process.
+//! Tests that a panic in a task or job aborts the process, unless the code is exempt and gets the panic as an error. Each case runs in a
+//! child process.
 
 use headwater_runtime::{RealConfig, RealGround, exempt, install_panic_policy};
 use std::process::{Command, Output};

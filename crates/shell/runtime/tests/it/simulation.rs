@@ -266,7 +266,7 @@ fn a_restart_resets_tasks_clock_and_locks() {
             sim.power_loss(node)
         }
         assert!(!sim.is_running(node));
-        // A crashed incarnation cannot access its disk.
+        // Check that the runtime handle of the crashed process can no longer access the node's disk.
         assert!(handle.disk(Path::new(ROOT)).is_err());
     }
     assert!(sim.elapsed() >= Duration::from_secs(30));

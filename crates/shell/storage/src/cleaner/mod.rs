@@ -56,7 +56,7 @@ struct State {
     awaiting_repair: BTreeSet<TopicIdPartition>,
 }
 
-/// The log cleaner's shared state. See the module docs.
+/// The state and the I/O throttle that the log cleaner's compactions share.
 #[derive(Default)]
 pub struct Cleaner {
     state: Mutex<State>,

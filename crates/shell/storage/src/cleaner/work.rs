@@ -18,7 +18,7 @@ const MIN_IO_BYTES: usize = 4 << 10;
 /// The state of a running compaction, passed from one I/O job to the next.
 struct CompactionJob {
     compaction: Compaction,
-    /// Files of segments that were replaced.
+    /// The files of the segments that this compaction has replaced, which are still to be scheduled for deletion.
     old: Vec<String>,
 }
 

@@ -66,8 +66,8 @@ impl Syncs {
 mod tests {
     use super::*;
 
-    /// Simulates up to six concurrent syncs, within the limit, that share 600 KB. `time` maps the concurrency to the duration for 64
-    /// KB.
+    /// Feeds `syncs` simulated measurements. In each round, up to six concurrent fsyncs, within the current limit, write 600 KB in total.
+    /// `time` maps their number to a base duration in milliseconds, which is added again per 64 KB.
     fn run(syncs: &mut Syncs, rounds: u64, time: fn(f64) -> f64) {
         let mut state = 7u64;
         for _ in 0..rounds {

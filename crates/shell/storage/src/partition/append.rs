@@ -32,7 +32,7 @@ const MAX_QUEUED: usize = 1_024;
 pub enum Acks {
     /// No response (acks=0).
     None,
-    /// When the leader has the batch (acks=1).
+    /// The producer gets its response once the leader has appended the batch to its log (acks=1).
     Leader,
     /// When the batch is committed (acks=−1).
     All,
@@ -106,7 +106,7 @@ pub struct Refused {
 }
 
 impl Refused {
-    /// A rejection with only an error code.
+    /// Creates an append rejection that has only an error code, without a message or per-record errors.
     #[must_use]
     pub fn code(code: ErrorCode) -> Self {
         Self { code, message: None, records: Vec::new(), log_start_offset: Offset::NONE }
@@ -130,7 +130,7 @@ impl Refused {
     }
 }
 
-/// The result of an append.
+/// The outcome of appending a batch to a partition: where it was written, or why it was rejected.
 pub type AppendResult = Result<Appended, Refused>;
 
 /// An append that has run, or is queued for an I/O thread.
@@ -142,7 +142,7 @@ pub enum PendingAppend {
 }
 
 impl PendingAppend {
-    /// Whether there is nothing to wait for, neither the append nor its commit.
+    /// Whether the append has finished, successfully or not, and has no commit to wait for.
     #[must_use]
     pub fn is_over(&self) -> bool {
         match self {
@@ -475,8 +475,8 @@ impl Partition {
         (Ok(Appended { base_offset, log_append_time_ms, log_start_offset, commit }), wakes)
     }
 
-    /// Schedules the sync of `bytes` appended up to `end`, as urgently as the topic and the waiters require, and commits them if that
-    /// needs no sync. Returns a receiver for the commit if the producer waits for it.
+    /// Schedules the sync of `bytes` appended up to offset `end`, with an urgency that depends on acks, topic settings and waiting
+    /// fetches. Commits the records if that needs no sync. Returns a receiver for the commit if the producer waits for it.
     fn start_commit(
         self: &Arc<Self>,
         state: &mut State,

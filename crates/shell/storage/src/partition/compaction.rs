@@ -61,7 +61,7 @@ impl Partition {
         };
         let state = self.state();
         if !state.log.is_dirty(SyncKind::Checkpoint) {
-            // Close the files that this check has opened in an idle log.
+            // If the log is idle, close the files that the search for a cleanable range has opened.
             state.log.close_idle()?;
         }
         found
@@ -83,9 +83,9 @@ impl Partition {
         Compaction::new(&self.state().log, range, limits, now_ms)
     }
 
-    /// Continues a compaction for about `bytes`, and swaps in segments that are `Ready`. Adds the renamed files of old segments to
-    /// `old`, for delayed deletion. Blocks renames of the directory meanwhile, because files are written by path, and a new topic could
-    /// reuse it.
+    /// Compacts about `bytes` more of the log, and swaps in a compacted segment once it is complete. Adds the replaced segments' renamed
+    /// files to `old` for delayed deletion. The partition directory cannot be renamed meanwhile, because files are written by path, and a
+    /// recreated topic could reuse that path.
     ///
     /// # Errors
     /// As [`Compaction::step`], [`Replacement::run`] and [`Partition::compaction`].
@@ -186,7 +186,7 @@ mod tests {
             let step = partition.compact(&mut compaction, &terms, 1, &mut old).expect("a piece");
             assert!(matches!(step, Step::Moved(_)));
         }
-        // Also compact part of the next segment.
+        // Run two more compaction steps, so that the test's compaction is partway through the next segment.
         for _ in 0..2 {
             partition.compact(&mut compaction, &terms, 1, &mut old).expect("a piece");
         }

@@ -77,7 +77,8 @@ impl fmt::Display for FollowError {
 }
 
 impl Partition {
-    /// This replica's fetch state in `epoch`.
+    /// Returns whether and from where this follower can fetch in leader epoch `epoch`. Requests a log sync if one must complete before
+    /// the next fetch.
     pub fn following(self: &Arc<Self>, epoch: LeaderEpoch) -> Following {
         let mut state = self.state();
         if state.check_follows(self, epoch).is_err() || state.is_being_cut() {
@@ -303,7 +304,8 @@ impl State {
         }
     }
 
-    /// Whether a truncation is running. It works on the log outside the partition's lock, and `log` is a substitute meanwhile.
+    /// Whether a truncation is running. It takes the log out of the partition's lock, so the `log` field holds a temporary substitute
+    /// until it ends.
     pub(super) fn is_being_cut(&self) -> bool {
         self.cuts % 2 == 1
     }

@@ -6,8 +6,8 @@
 //! | the disk is full | leaves | leaves, and rejoins by fetching when there is space |
 //! | the log is damaged | leaves, and rejoins as a follower (`rejoin.rs`) | stays, and repairs the range |
 //!
-//! A damaged follower keeps fetching the first offset of each of its ranges. A leader whose in-sync followers all fetch its own damaged
-//! ranges therefore knows that a handover is useless.
+//! A follower with a damaged log keeps fetching the first offset of each damaged range. If all in-sync followers fetch the ranges that
+//! the leader also lacks, the leader knows that transferring leadership cannot repair them.
 
 use headwater_base::backoff::Backoff;
 use headwater_base::error_code::ErrorCode;
@@ -17,15 +17,18 @@ use super::{Partition, Role, State};
 
 /// How many handovers without a repair cause no backoff. The next leader may be damaged too, while a later one is complete.
 const HANDOVERS_WITHOUT_BACKOFF: u32 = 2;
-/// The first backoff after those handovers. It doubles, because the repair may be impossible.
+/// The initial backoff between a damaged leader's attempts to give up leadership, after `HANDOVERS_WITHOUT_BACKOFF` attempts. It doubles
+/// each time, because the log may be impossible to repair.
 const FIRST_BACKOFF_MS: u64 = 60_000;
 const MAX_BACKOFF_MS: u64 = 64 * FIRST_BACKOFF_MS;
 /// The minimum time that a new leader with a damaged log keeps leadership before handing it over. The previous leader may need that time
 /// to repair its own damaged range from the new leader.
 pub(super) const MIN_TENURE_MS: u64 = 3_000;
-/// How long a failed fetch shows that a follower lacks the offset. A follower that still lacks it fetches it again sooner.
+/// How long the leader takes a follower's failed fetch as evidence that the follower lacks that offset. A follower that still lacks it
+/// retries within this time.
 const FAILED_FETCH_EXPIRY_MS: u64 = 12_000;
-/// The time that each further damaged range adds to the interval between those fetches.
+/// How much longer, per damaged range, a leader remembers a follower's failed fetches. Each further range lengthens the interval before
+/// the follower retries the same one.
 const EXPIRY_PER_RANGE_MS: u64 = 200;
 
 /// Why a replica should leave the ISR.
@@ -40,12 +43,12 @@ pub enum Impairment {
 /// The result of a request to leave the ISR.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HandoverOutcome {
-    /// The replica has left the ISR.
+    /// The request to leave the ISR succeeded: this replica is no longer a member.
     Accepted,
     /// The controller cannot remove a replica from the ISR at the replica's own request, because it runs Apache Kafka or an earlier
     /// Headwater release.
     Unsupported,
-    /// The partition changed meanwhile, or there was no response.
+    /// The request to leave the ISR must be retried: the partition's state changed meanwhile, or the controller did not respond.
     Retry,
 }
 
@@ -60,7 +63,7 @@ struct FailedFetch {
 pub(super) struct Handover {
     /// The latest failed fetch of each follower and range since this replica was elected.
     failed_fetches: Vec<FailedFetch>,
-    /// The number of handovers after which the next leader did not repair the log.
+    /// The number of leadership handovers after which the new leader did not repair this replica's damaged log.
     failed_repairs: u32,
     /// The leader epoch in which this replica is giving up leadership, if any.
     draining: Option<LeaderEpoch>,
@@ -69,7 +72,8 @@ pub(super) struct Handover {
     /// Whether the replica has already given up leadership because of log damage since its last complete repair. This prevents repeated
     /// handovers.
     has_handed_over: bool,
-    /// The number of backoffs since the last repair; it determines the length of the next one.
+    /// How often this replica's leadership handover has backed off since its log was last repaired. Determines the next exponential
+    /// back-off.
     attempts: u32,
     /// The largest number of other replicas in the ISR since this replica first gave up leadership because of log damage.
     most_peers: Option<usize>,
@@ -185,8 +189,9 @@ impl Partition {
         }
     }
 
-    /// Records that the leader responded to a repair fetch, with the range or a read error. Only then does the preceding handover
-    /// increase the backoff, because a preferred leader can be re-elected before it had time for the repair.
+    /// Records that the leader responded to a repair fetch, with records or a read error. Only now does this replica's last leadership
+    /// handover count toward the handover back-off, because a preferred leader can be re-elected before it has had time to repair its
+    /// log.
     pub fn count_repair_attempt(&self) {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         if std::mem::take(&mut state.handover.awaits_repair) {

@@ -13,10 +13,11 @@ use super::{Partition, State};
 /// While a reader waits for a log integrity check, the partition's state is rechecked each time this many bytes have been verified.
 const STEP_BYTES: u64 = 16 << 20;
 
-/// The scrub of one closed segment.
+/// The state of an integrity check (scrub) that reads one closed segment to find corruption.
 pub struct SegmentScrub {
     inspection: Inspection,
-    /// The partition's truncation counter when the scrub was planned.
+    /// The partition's truncation count when this segment scrub was planned. If the count has changed since, the scrub's result is
+    /// outdated.
     cuts: u64,
     /// Whether this is a background scrub. False for the inspection after a failed operation, whose caller may hold locks.
     is_background: bool,
@@ -62,7 +63,8 @@ impl Partition {
         self.state().log.damage()
     }
 
-    /// The files with committed records that this replica has truncated. An operator acknowledges the loss by removing them.
+    /// Lists the files that preserve committed records which this replica truncated from its log. An operator acknowledges the data loss
+    /// by removing these files.
     #[must_use]
     pub fn truncated_committed(&self) -> Vec<SetAside> {
         let mut files = self.state().log.set_aside().to_vec();

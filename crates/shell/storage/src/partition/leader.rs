@@ -28,7 +28,7 @@ pub(super) struct LeaderState {
 }
 
 impl LeaderState {
-    /// Whether the whole local log meets the durability of acks=all.
+    /// Whether the leader's own log, up to `log_end`, is as durable as acks=all requires.
     pub(super) fn is_held(&self, log_end: Offset) -> bool {
         self.held >= log_end
     }

@@ -19,7 +19,7 @@ impl State {
 }
 
 impl Partition {
-    /// Whether this is the only replica, and lacks batches that reads do not skip yet.
+    /// Whether reads must be made to skip newly missing batches, because the partition has no other replica to restore them from.
     #[must_use]
     pub fn must_skip_missing(&self) -> bool {
         self.state().must_skip_missing()

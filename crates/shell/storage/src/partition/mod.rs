@@ -85,7 +85,8 @@ pub struct Partition {
     queue: Mutex<AppendQueue>,
     state: Mutex<State>,
     shared_counts: counts::SharedCounts,
-    /// Wakes [`Partition::next_batch_search`].
+    /// Notified when an append needs a producer's earlier batches from remote storage to detect a duplicate.
+    /// [`Partition::next_batch_search`] waits for it.
     batch_search_due: Notify,
     /// Serializes syncs, because of two concurrent syncs of a file, the second would miss the first one's failure. Also held while the
     /// directory is renamed, because a sync writes files by path.

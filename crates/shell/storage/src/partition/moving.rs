@@ -1,8 +1,8 @@
 //! The source side of a move between log directories: reading batches for the future replica, and switching to it
 //! (`Partition.maybeReplaceCurrentWithFutureReplica`).
 //!
-//! During the switch, appends are queued as for a slow directory, and reads continue. Pending syncs finish, the remaining batches are
-//! copied, and the log and directory are replaced under the partition's lock.
+//! While the partition switches to the future replica, appends are queued and reads continue. Pending syncs finish, the remaining batches
+//! are copied, and then the log and its directory are replaced under the partition's lock.
 
 use std::sync::Arc;
 
@@ -24,7 +24,7 @@ pub enum Copied {
     Nothing,
     /// The source log now starts at this offset, which is after the future replica's log end offset.
     BeginsAt(Offset),
-    /// The records after the copy's end are only in remote storage.
+    /// The source's local log begins after the future replica's log end; the records in between are only in remote storage.
     BeginsAfter(Box<LogPrefix>),
     /// The source log ends at this offset, which is before the future replica's log end offset.
     EndsAt(Offset),

@@ -75,7 +75,7 @@ pub struct PartitionRead {
     pub unsynced: bool,
     /// Whether the records are being downloaded from remote storage.
     pub is_downloading: bool,
-    /// The partition that the records are from, if there are any. Used to count the bytes sent.
+    /// The partition from which records were read, kept to update its bytes-out metric; `None` if there are no records.
     pub of: Option<Arc<Partition>>,
 }
 

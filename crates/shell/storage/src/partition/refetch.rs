@@ -1,4 +1,4 @@
-//! Fetches of a follower that start below its log end.
+//! Follower fetches that start below the follower's log end offset, for example to repair a damaged range.
 //!
 //! The leader treats the fetch offset as the follower's log end offset, so a fetch below the log end understates the follower's progress.
 //! That can delay the high watermark by one fetch, and never adds the follower to the ISR.
@@ -31,7 +31,7 @@ pub enum Purpose {
 /// A follower's fetch of offsets below its own log end offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refetch {
-    /// The reason for the fetch.
+    /// Why the follower fetches these offsets below its log end offset.
     pub purpose: Purpose,
     /// The fetch offset.
     pub offset: Offset,
@@ -62,7 +62,7 @@ impl Reconciliation {
         self.proof = None;
     }
 
-    /// Makes all damaged ranges due, because the new leader may have them.
+    /// Resets the backoff for refetching the log's damaged ranges, because the new leader may have those records.
     pub(super) fn leader_changed(&mut self) {
         (self.not_before_ms, self.failures) = (0, 0);
     }

@@ -1,7 +1,7 @@
-//! When a damaged preferred replica stays out of the ISR although it has caught up.
+//! Keeps a preferred replica with a damaged log out of the ISR during its repair, even though it has caught up with the leader.
 //!
-//! Every controller's preferred election chooses only an ISR member. So while the replica stays out, the leadership can reach a complete
-//! replica and remain there until the repair ends. The replica keeps replicating, and rejoins as soon as the ISR needs it.
+//! Preferred leader election chooses only ISR members. Keeping the damaged replica out of the ISR therefore lets an intact replica lead
+//! until the repair ends. The damaged replica keeps replicating, and rejoins as soon as the ISR is too small without it.
 
 use headwater_base::{NodeId, Offset};
 use headwater_metadata::Partition as Registration;
@@ -10,22 +10,25 @@ use headwater_replica::deferring_isr;
 use super::handover::MIN_TENURE_MS;
 use super::{Partition, State};
 
-/// How long the replica stays out after an election or a partial repair. A damaged leader hands over within that time.
+/// How long a damaged preferred replica stays out of the ISR after a leader election or a partial repair. That is long enough for a
+/// damaged leader to hand over its leadership.
 const PROGRESS_TIMEOUT_MS: u64 = 2 * MIN_TENURE_MS;
-/// How long the ISR may be too small. Another damaged replica that has handed over rejoins within that time.
+/// How long the ISR may stay too small before this damaged replica is needed in it again. That leaves time for another damaged replica to
+/// rejoin after handing over its leadership.
 const SMALL_ISR_TIMEOUT_MS: u64 = 1_500;
 
-/// The conditions for staying out of the ISR. Times are monotonic.
+/// The state that decides how long a damaged preferred replica stays out of the ISR although it has caught up. Times are monotonic.
 #[derive(Default)]
 pub(super) struct Rejoin {
     is_preferred_outside_isr: bool,
     progress_deadline_ms: u64,
-    /// From this time on, the ISR needs the replica.
+    /// The time at which the damaged replica stops deferring its return to the ISR, because the ISR is too small without it.
     needed_from_ms: u64,
 }
 
 impl Rejoin {
-    /// Applies the partition's metadata. The ISR needs `node` if it has fewer than `min_isr` other members, or only one.
+    /// Tracks, from new partition metadata, whether `node` is the preferred leader but outside the ISR, and whether the ISR is too small
+    /// without it: fewer than `min_isr` other members, or fewer than two.
     pub(super) fn registered(
         &mut self,
         node: NodeId,
@@ -43,14 +46,16 @@ impl Rejoin {
         };
     }
 
-    /// Records an election or a partial repair.
+    /// Restarts the progress timeout of a damaged replica that is rejoining the ISR, after a leader election or a partial repair of its
+    /// log.
     pub(super) fn progressed(&mut self, now_ms: u64) {
         self.progress_deadline_ms = now_ms + PROGRESS_TIMEOUT_MS;
     }
 }
 
 impl Partition {
-    /// The log start offset for a follower's fetch, which also tells the leader whether to add the replica to the ISR.
+    /// The log start offset that this follower sends in Fetch requests. A damaged preferred replica sends a special value that asks the
+    /// leader not to add it to the ISR yet.
     pub(super) fn reported_log_start(&self, state: &State) -> Offset {
         let (rejoin, start) = (&state.rejoin, state.log.log_start_offset());
         let stays_out = rejoin.is_preferred_outside_isr

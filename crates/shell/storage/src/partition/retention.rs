@@ -48,8 +48,8 @@ impl Partition {
                 (deletable, removal, state.log.size_bytes()?)
             };
             self.say(reason, &deletable, left);
-            // A tiered log takes its start from the checkpoint alone, and tiering may be enabled before the log is opened again.
-            // A failure must not keep retention from freeing space.
+            // Checkpoint the log start offset now: a tiered log reads it only from there, and tiering may be enabled before the log is
+            // reopened. Continue after a failure, so that retention still frees space.
             if self.settings.load().tier.is_available
                 && let Err(error) = self.checkpoint_log_start()
             {

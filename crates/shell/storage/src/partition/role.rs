@@ -1,4 +1,4 @@
-//! This node's role in a partition.
+//! Tracks whether this node's replica of a partition is the leader, a follower or offline, and applies changes of that role.
 //!
 //! | Role | Entered | Appends and reads of clients |
 //! | --- | --- | --- |
@@ -6,7 +6,8 @@
 //! | `Follower` | it names another node, or none; also before the first registration | NOT_LEADER_OR_FOLLOWER, except for consumers that fetch from the closest replica |
 //! | `Offline` | permanently, when the topic is deleted, the replica is reassigned, the directory fails, or the node stops | the error code for that cause |
 //!
-//! The partition's lock protects the role, so an append of an older epoch is never written after that epoch's end offset.
+//! Role changes and appends take the same partition lock, so no append from an old leader epoch can be written after that epoch has
+//! ended.
 
 use std::sync::atomic::Ordering;
 

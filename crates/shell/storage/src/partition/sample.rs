@@ -44,7 +44,7 @@ pub fn settings(overrides: &[(&str, &str)]) -> PartitionSettings {
     }
 }
 
-/// A log with three records, all durable.
+/// Creates a test log with three records that are synced to disk.
 #[must_use]
 pub fn log(directory: &LogDirectory, settings: &PartitionSettings) -> Log {
     let disk = Arc::clone(&directory.disk);

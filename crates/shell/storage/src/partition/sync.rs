@@ -102,7 +102,7 @@ impl Partition {
                 return Ok(false);
             }
             if !state.log.is_dirty(SyncKind::Checkpoint) {
-                // Close any files that readers have opened since; they are reopened on demand.
+                // The log needs no checkpoint. Only close the files that readers have opened since the last one; they reopen on demand.
                 state.log.close_idle()?;
                 return Ok(false);
             }
@@ -192,7 +192,7 @@ impl State {
         self.leader.is_none() && self.leading.is_none()
     }
 
-    /// Raises the high watermark, if it is below `end` and the other replicas allow it.
+    /// Advances the high watermark toward `end`, as far as replication allows. Returns the waiting requests to wake.
     pub(super) fn advance_to(&mut self, end: Offset) -> Wakes {
         if self.is_offline() {
             return Wakes::default();

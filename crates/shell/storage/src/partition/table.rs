@@ -18,7 +18,7 @@ pub struct TopicPartitions {
     pub id: Uuid,
     /// The partitions by index; `None` for those of other nodes, and for logs that could not be opened.
     pub partitions: Vec<Option<Arc<Partition>>>,
-    /// Indexes of partitions of which only other nodes have replicas.
+    /// The indexes of the topic's partitions that have no replica on this node.
     pub elsewhere: BTreeSet<usize>,
 }
 

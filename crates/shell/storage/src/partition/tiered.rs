@@ -1,7 +1,8 @@
-//! The operations of tiered storage on a local replica. The crate `remote` decides when they run; all but [`Partition::view`] may
-//! wait for the disk.
+//! The operations that tiered storage performs on a local replica. The `remote` crate schedules them; all except [`Partition::view`] may
+//! block on disk I/O.
 //!
-//! A decision is based on a [`LogView`], and is ignored if the log has been truncated since.
+//! Tiered storage plans each change to a log from a snapshot of its offsets and epochs, a [`LogView`]. The change is skipped if the log
+//! has been truncated since.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -263,7 +264,7 @@ impl Partition {
         })
     }
 
-    /// Passes a result on. If it is a corruption, the damaged range is located first, which starts its repair.
+    /// Returns `result` unchanged. If it is a log corruption error, first locates the damaged range, which starts its repair.
     fn inspected<T>(&self, result: Result<T, LogError>) -> Result<T, LogError> {
         result.inspect_err(|error| {
             self.locate_damage(error);

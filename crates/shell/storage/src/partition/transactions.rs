@@ -24,7 +24,7 @@ pub struct Verification(u64);
 /// Maximum number of pending verifications. The oldest is evicted first.
 const MAX_KEPT: usize = 10_000;
 
-/// The verifications under way in a partition, by producer.
+/// The pending checks with the transaction coordinator that this partition belongs to a producer's transaction, by producer id.
 #[derive(Debug, Default)]
 pub(super) struct Verifications {
     last: u64,
@@ -115,7 +115,8 @@ pub struct TransactionalBatch {
 }
 
 impl TransactionalBatch {
-    /// Records that a coordinator of this node writes for a producer. They have no sequence.
+    /// Describes a transactional batch that a coordinator on this node writes on behalf of a producer. Such a batch has no sequence
+    /// number.
     #[must_use]
     pub fn of_coordinator(producer: ProducerId, epoch: ProducerEpoch) -> Self {
         Self { producer, epoch, sequence: -1, is_marker: false }

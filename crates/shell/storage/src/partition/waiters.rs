@@ -9,7 +9,7 @@ use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
 use headwater_runtime::sync::{Notify, oneshot};
 
-/// The result of waiting for a commit.
+/// The result sent to a request that waits for a partition to commit, sync or delete records: success, or a Kafka error code.
 pub type Committed = Result<(), ErrorCode>;
 
 /// A fetch that waits for records. It is registered with every partition that it requests.
@@ -39,14 +39,14 @@ struct Commit {
     sender: oneshot::Sender<Committed>,
 }
 
-/// The waiters of one partition.
+/// The requests that wait on one partition: appends awaiting a sync or commit, DeleteRecords requests, and delayed fetches.
 #[derive(Debug, Default)]
 pub struct Waiters {
-    /// Waiters for a commit, in offset order.
+    /// The appends that wait for their records to be committed, in offset order.
     producers: VecDeque<Commit>,
     /// Waiters for a sync, in offset order.
     flushes: VecDeque<(Offset, oneshot::Sender<Committed>)>,
-    /// Waiters for a sync and then a commit, in offset order.
+    /// The appends that wait first for an fsync and then for the high watermark to pass their records, in offset order.
     flushes_before_commits: VecDeque<Commit>,
     /// DeleteRecords waiters, each with the offset that the low watermark must reach.
     deletions: Vec<(Offset, oneshot::Sender<Committed>)>,
@@ -145,7 +145,8 @@ impl Waiters {
         wakes.producers.extend(reached.map(|(_, sender)| (sender, Ok(()))));
     }
 
-    /// Registers a fetch until the next progress or [`Waiters::unpark`].
+    /// Adds a delayed fetch to the partition's waiters. It stays registered until the partition makes progress or [`Waiters::unpark`]
+    /// removes it.
     pub fn park(&mut self, fetch: &Arc<ParkedFetch>) {
         if !self.fetches.iter().any(|parked| Arc::ptr_eq(parked, fetch)) {
             self.fetches.push(Arc::clone(fetch));

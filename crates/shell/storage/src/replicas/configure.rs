@@ -41,13 +41,13 @@ impl Replicas {
             .map(|(name, value)| (name.to_string(), value.to_string()))
             .collect();
         if topic == METADATA_TOPIC {
-            // Local segments are deleted because of these records, so they must survive a power loss.
+            // Sync remote log metadata before acknowledging it: local segments are deleted based on it, so it must survive a power loss.
             overrides.insert("headwater.acks.all".to_owned(), "disk".to_owned());
-            // Apache Kafka creates the topic without this setting, and the node's default must not truncate it.
+            // Default `retention.bytes` to -1: Apache Kafka creates this topic without it, and the node's default must not delete data.
             overrides.entry("retention.bytes".to_owned()).or_insert_with(|| "-1".to_owned());
         }
         if is_system_topic(topic) {
-            // Apache Kafka's controller accepts this setting for internal topics, and its brokers ignore it.
+            // Ignore `remote.storage.enable` on internal topics, as Apache Kafka's brokers do even though its controller accepts it.
             overrides.remove("remote.storage.enable");
         }
         let is_disabled =

@@ -193,7 +193,7 @@ impl Storage {
 pub(super) enum Loss {
     /// The whole partition directory is lost.
     Directory,
-    /// Records in the middle of the log are lost.
+    /// The replica's log is corrupt: records in its middle are lost.
     Corrupt,
     /// The log directory was restored from a copy, so all writes after that copy are lost.
     Rollback,

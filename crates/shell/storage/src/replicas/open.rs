@@ -19,7 +19,7 @@ use crate::partition::{Partition, PartitionSettings};
 /// Up to this many logs are opened sequentially; more are spread over several threads.
 const OPEN_INLINE: usize = 16;
 
-/// A log that is to be opened.
+/// The parameters for opening a replica's log: its partition, log directory, settings and recovery hints.
 struct Opening {
     name: TopicPartition,
     id: TopicIdPartition,

@@ -44,7 +44,7 @@ impl Run {
         Uuid((TAG << 96) | (random.0 & (u128::from(u64::MAX) << 32)) | u128::from(self.0))
     }
 
-    /// Reads a log directory's stored run number; `None` if the file is missing or unreadable.
+    /// Reads the counter of broker starts that is stored in a log directory; `None` if its file is missing or unreadable.
     pub(super) fn read(disk: &dyn Disk) -> Option<Run> {
         let text = String::from_utf8(read_whole(disk, FILE, MAX_BYTES).ok()??).ok()?;
         text.strip_prefix(PREFIX)?.strip_suffix('\n')?.parse().ok().map(Run)

@@ -1,4 +1,4 @@
-//! The committer with logs that only count their syncs.
+//! Tests of the committer, which schedules log syncs, using mock logs that only record the order of their syncs.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! A follower's appends, high watermark and truncation.
+//! Tests how a follower replica appends fetched batches, advances its high watermark and truncates its log.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The high watermark and ISR of a leader with followers.
+//! Tests how a partition leader that has followers updates its high watermark and ISR.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Reads that must not wait for the disk.
+//! Tests of non-blocking partition reads, which must return `NotCached` instead of waiting for the disk.
 
 use headwater_log::ReadMode;
 use headwater_storage::partition::{FetchBound, NotCached, ReadRequest};

@@ -28,7 +28,7 @@ fn a_reassigned_replica_stops_leading_and_its_log_is_deleted() {
         assert_eq!(topic.partition(0).err(), Some(ErrorCode::NotLeaderOrFollower));
         assert_eq!(topic.partition(1).err(), Some(ErrorCode::UnknownTopicOrPartition));
         assert!(node.folders("/a").iter().all(|folder| folder.ends_with("-delete")));
-        // Wait for `file.delete.delay.ms`.
+        // Sleep past `file.delete.delay.ms`, after which the renamed partition directory must be gone.
         node.runtime.sleep(Duration::from_secs(61)).await;
         assert_eq!(node.folders("/a"), Vec::<String>::new());
     });
@@ -60,14 +60,14 @@ fn a_deleted_topics_name_can_be_reused() {
     });
 }
 
-/// A broker whose controllers are other nodes.
+/// The settings of a broker-only test node, whose controllers run on other nodes.
 const BROKER: [(&str, &str); 3] = [
     ("process.roles", "broker"),
     ("listeners", "PLAINTEXT://node:1"),
     ("controller.quorum.bootstrap.servers", "other:2"),
 ];
 
-/// A topic whose partition this node leads, with a follower.
+/// Returns the metadata records of a test topic with one partition, which this node leads and another node follows.
 fn replicated_topic() -> Vec<MetadataRecord> {
     let (this, other) = (sample::NODE.0, OTHER.0);
     let topic = TopicRecord { name: "t".to_owned(), topic_id: TOPIC };

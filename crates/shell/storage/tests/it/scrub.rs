@@ -1,4 +1,4 @@
-//! Damage in the log of a partition that has no other replica.
+//! Tests how log corruption is handled in a partition that has no other replica to repair it from.
 
 use std::time::Duration;
 

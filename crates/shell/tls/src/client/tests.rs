@@ -46,7 +46,7 @@ fn a_server_is_verified_by_its_ca_and_host_name() {
 fn a_directly_trusted_certificate_needs_no_ca() {
     assert_eq!(told(AUTHORITY, AUTHORITY, "localhost", false), Ok(()));
     assert_eq!(told(V1, V1, "LOCALHOST", true), Ok(()));
-    // The host name is still verified.
+    // Host name verification also applies to a directly trusted certificate.
     assert!(
         told(AUTHORITY, AUTHORITY, "localhost", true)
             .is_err_and(|said| said.contains("does not match the host name"))

@@ -71,7 +71,8 @@ enum Failed {
     Cipher(String),
 }
 
-/// The password does not open the store, or part of it.
+/// Builds the error for a key store, or the part of it named by `what`, that cannot be opened because the password is wrong or the file
+/// is damaged.
 fn wrong_password(what: &str) -> Unusable {
     unusable(what, &"its password is another one, or the file is damaged")
 }

@@ -122,7 +122,7 @@ impl<'a> Password<'a> {
 #[derive(Clone, Copy)]
 enum Purpose {
     Key = 1,
-    /// The initialization vector.
+    /// The key derivation produces the cipher's initialization vector.
     Start = 2,
     Code = 3,
 }

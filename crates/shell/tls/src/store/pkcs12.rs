@@ -177,7 +177,7 @@ impl Safes {
                         self.certificates.push((attributes, CertificateDer::from(der.to_vec())));
                     }
                 }
-                // CRL bags and secret bags are not needed.
+                // Ignore other PKCS#12 bag types, such as CRLs and secrets: only keys and certificates are needed.
                 _ => {}
             }
         }

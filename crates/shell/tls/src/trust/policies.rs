@@ -64,7 +64,8 @@ fn valid<'a>(expected: &Policies<'a>, certificate: &'a Parsed<'_>, any_counts: b
     valid
 }
 
-/// The policies expected of the next certificate; `None` if a mapping is illegal.
+/// Applies a certificate's policy mappings to the `valid` policies, and returns those expected of the next certificate in the chain.
+/// Returns `None` if a mapping uses `anyPolicy`, which is illegal.
 fn mapped<'a>(
     valid: &Policies<'a>,
     mappings: &'a [PolicyMapping<'_>],

@@ -74,7 +74,8 @@ fn all_trusted_subjects_are_sent_to_clients() {
 const CHAINS: &str = include_str!("../../testdata/chains/chains.pem");
 const CHAINS_IN_JAVA: &str = include_str!("../../testdata/chains/expected.txt");
 
-/// Each case of `testdata/chains`: the peer's certificate first, the trusted one last.
+/// Parses the test certificate chains in `testdata/chains`, by case name. Each has the peer's certificate first and the trusted
+/// certificate last.
 fn chains() -> BTreeMap<&'static str, Vec<CertificateDer<'static>>> {
     let named = CHAINS.split("case: ").skip(1).map(|part| part.split_once('\n').expect("a line"));
     named.map(|(name, pem)| (name, certificates(pem.as_bytes()).expect("PEM"))).collect()

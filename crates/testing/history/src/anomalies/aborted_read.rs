@@ -1,4 +1,5 @@
-//! G1a: a record is read whose transaction aborted.
+//! Detects aborted reads (anomaly G1a): a `read_committed` consumer receives a record whose transaction aborted or whose write definitely
+//! failed.
 
 use super::Anomaly;
 use crate::history::{History, Outcome};

@@ -1,4 +1,4 @@
-//! A group's committed offset decreases although no client committed a lower offset.
+//! Detects the anomaly in which a group's committed offset decreases although no client committed a lower offset.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Two members of a group are given one partition in one generation.
+//! Detects the anomaly in which two members of a group are assigned the same partition in the same generation.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! One record is stored at two offsets.
+//! Detects the anomaly in which one produced record appears at two offsets.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A producer writes after another one has taken its transactional id.
+//! Detects a fencing violation: a producer writes after a newer producer has taken over its transactional id.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Two different records are seen at the same offset.
+//! Detects the anomaly in which clients observe two different records at the same offset of a partition.
 
 use super::Anomaly;
 use crate::history::History;

@@ -25,7 +25,7 @@ pub(super) const ROW: Anomaly = Anomaly {
 
 fn find(history: &History) -> Vec<String> {
     let mut given: BTreeMap<(u32, &Partition), BTreeMap<u64, i64>> = BTreeMap::new();
-    // The records that consumers received before a seek.
+    // Keep the records that a consumer received before a seek separate from those that it received afterwards.
     let mut earlier = Vec::new();
     for (operation, step) in history.steps() {
         match step {

@@ -1,4 +1,5 @@
-//! Other producers' records are interleaved with those of a transaction. Kafka does not isolate writes.
+//! Detects other producers' records interleaved with those of a transaction. Kafka allows this, because it does not isolate transactional
+//! writes.
 
 use std::collections::BTreeMap;
 

@@ -28,7 +28,8 @@ use std::collections::BTreeMap;
 use crate::format::{Partition, Placed, Step};
 use crate::history::History;
 
-/// One kind of anomaly.
+/// The definition of one consistency anomaly: its name, a description, an example, and the function that finds it in a recorded test
+/// history.
 pub struct Anomaly {
     /// The name used in reports.
     pub name: &'static str,

@@ -1,4 +1,4 @@
-//! A partition's end offset decreases.
+//! Detects the anomaly in which a client sees a lower end offset for a partition than an earlier, completed request saw.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A transaction's consumer offsets are committed without its records, or vice versa.
+//! Detects the anomaly in which a transaction's consumer offsets are committed without its records, or vice versa.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ pub(super) const ROW: Anomaly = Anomaly {
 };
 
 fn find(history: &History) -> Vec<String> {
-    // The last fetched offset of each group and partition, after the workload ended.
+    // Collect the last OffsetFetch result of each group and partition, which is its committed offset after the workload.
     let mut last: BTreeMap<(&String, &Partition), (u64, i64)> = BTreeMap::new();
     for (operation, step) in history.steps() {
         if let Step::Fetched { group, partition, offset } = step {

@@ -1,4 +1,4 @@
-//! A transaction reads its own uncommitted records.
+//! Detects the anomaly in which a transaction consumes its own records before it commits.
 
 use super::Anomaly;
 use crate::format::Step;

@@ -4,7 +4,7 @@ use super::Anomaly;
 use crate::format::Step;
 use crate::history::{History, Outcome};
 
-/// Shorter delays are attributed to the network and not reported.
+/// The smallest consumer delay that is reported, in milliseconds. Shorter ones are attributed to the network.
 const WORTH_TELLING_MS: u64 = 1_000;
 
 pub(super) const ROW: Anomaly = Anomaly {

@@ -25,7 +25,7 @@ fn find(history: &History) -> Vec<String> {
         .iter()
         .map(|(partition, records)| (partition, records.iter().map(|record| record.value).collect()))
         .collect();
-    // The present and the missing records of each transaction.
+    // Split each transaction's records into those that are present in the final logs and those that are missing.
     let mut halves: BTreeMap<usize, [Vec<String>; 2]> = BTreeMap::new();
     for (partition, writes) in &history.writes {
         let Some(there) = there.get(partition) else { continue };

@@ -16,11 +16,11 @@ const NUMBERS: u64 = 1_000_000;
 
 /// The settings that all clients share.
 pub struct Cluster {
-    /// Clocks and threads.
+    /// The async runtime, which provides the clients' clocks, threads and random numbers.
     pub runtime: Runtime,
     /// `bootstrap.servers`.
     pub bootstrap: String,
-    /// The topic.
+    /// The name of the topic that all test clients use.
     pub topic: String,
     /// The topic's partition count.
     pub partitions: i32,
@@ -57,7 +57,7 @@ impl Cluster {
         Ok(steps)
     }
 
-    /// Creates the topic.
+    /// Creates the topic that the test clients write and read.
     pub async fn create(&self) -> Result<()> {
         let admin = Admin::from_properties(&self.runtime, &self.with(&[]))?;
         let new = NewTopic { partitions: Some(self.partitions), ..NewTopic::new(&self.topic) };

@@ -1,4 +1,4 @@
-//! An idempotent producer without transactions.
+//! A test client that writes records with an idempotent, non-transactional producer, and records each send in the test history.
 
 use headwater_client::{Producer, Record, Result};
 use headwater_history::format::{EventKind, Step};

@@ -60,8 +60,8 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
     }
 }
 
-/// Fetches the committed offset from the current coordinator. A stale coordinator still serves OffsetFetch but cannot commit, so a
-/// commit for the other partitions first leads the client to the current one.
+/// Fetches the committed offset from the current group coordinator. A stale coordinator serves OffsetFetch but fails commits, so this
+/// first commits offsets for the other partitions to force coordinator discovery.
 async fn current_offset(cluster: &Cluster, admin: &Admin, group: &str) -> Result<Vec<Step>> {
     let others = cluster.places().into_iter().skip(1).map(|place| (place, 0_i64.into())).collect();
     for (_, altered) in admin.alter_group_offsets(group, others).await? {

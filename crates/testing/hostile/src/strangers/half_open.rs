@@ -35,7 +35,7 @@ fn said(address: &str, bytes: &[u8]) -> Result<TcpStream, String> {
     Ok(stream)
 }
 
-/// The header of a 16,000-byte TLS record.
+/// Builds the header of a TLS record with the content type `kind` and a declared length of 16,000 bytes.
 fn record(kind: u8) -> [u8; 5] {
     [kind, 3, 3, 0x3E, 0x80]
 }
@@ -47,7 +47,8 @@ fn long_hello() -> Vec<u8> {
     message.chunks(16_000).flat_map(|chunk| [&record(22)[..], chunk].concat()).collect()
 }
 
-/// A SCRAM client-first message, which the broker must retain, and most of a second message.
+/// Builds an unfinished SASL exchange that occupies broker memory: a large SCRAM client-first message, which the broker must retain, and
+/// a truncated second message.
 fn long_login() -> Vec<u8> {
     let first = format!("n,,n=healthy,r={}", "x".repeat(4_000)).into_bytes();
     let mut bytes =

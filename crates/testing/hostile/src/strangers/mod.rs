@@ -23,7 +23,7 @@ pub struct Secured {
     pub tls: String,
     /// The CA certificate of the SASL_SSL listener.
     pub authority: PathBuf,
-    /// How many half-open connections there are.
+    /// The number of half-open connections that the test opens to the secured listeners.
     pub crowd: u64,
     /// The seconds within which the broker must close the half-open connections; 0 skips the check.
     pub linger_s: u64,

@@ -1,4 +1,4 @@
-//! The clients of a cluster.
+//! The client workloads that run against a simulated cluster.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -28,14 +28,14 @@ use crate::workload::{Stage, Switch, Topic, audit, groups, moves, transactions};
 const REFRESH: Duration = Duration::from_millis(400);
 /// The first producer number used for write probes.
 const PROBING_PRODUCERS: u32 = 100;
-/// The first producer number used for short-lived topics.
+/// The number from which the simulation numbers the producers that write to short-lived topics.
 const PASSING_PRODUCERS: u32 = 1_000;
 /// The extra time added to consumer group timeouts in cluster simulations, compared with single-node ones.
 const LEEWAY_MS: i32 = 500;
 
 type Tasks = Vec<(&'static str, TaskHandle<()>)>;
 
-/// One record that is sent to a partition until it is acknowledged.
+/// A write availability check: one record that is sent to a partition repeatedly until it is acknowledged.
 pub(super) struct Probe {
     pub place: PartitionId,
     pub min_insync_replicas: usize,
@@ -226,7 +226,7 @@ impl Clients {
         self.switch.set(Stage::Finishing);
     }
 
-    /// Describes a workload that is still running.
+    /// Returns a failure message that names a client workload which is still running; `None` if all have finished.
     pub(super) fn unfinished(&self) -> Option<String> {
         self.tasks
             .borrow()

@@ -26,7 +26,7 @@ pub(super) struct Assigned {
 pub(super) struct Damage {
     pub node: NodeId,
     pub folder: String,
-    /// The batch's bytes after the flip; `None` if batches are missing.
+    /// The bytes of the corrupted batch, including the flipped bit; `None` if the injected damage is missing batches.
     pub batch: Option<Vec<u8>>,
 }
 
@@ -49,7 +49,7 @@ impl Damage {
 }
 
 impl World {
-    /// All partitions.
+    /// Lists every partition in the simulated cluster's metadata, with its directory name and replica assignment.
     pub(super) fn assigned(&self) -> Vec<Assigned> {
         let topics = self.image.iter().flat_map(|image| image.topics.iter());
         let partitions = topics.flat_map(|topic| topic.partitions().map(move |partition| (topic, partition)));

@@ -3,7 +3,7 @@
 /// A kind of fault. It affects one node unless stated otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The process is killed.
+    /// The simulation kills the node's process, without a clean shutdown.
     Kill,
     /// The node shuts down gracefully.
     Stop,

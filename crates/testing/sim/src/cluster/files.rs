@@ -1,4 +1,4 @@
-//! Files that are deleted, truncated, changed or restored by another program.
+//! Simulated faults in which another program deletes, truncates, modifies or restores a node's files.
 
 use std::io;
 
@@ -11,7 +11,7 @@ use super::fault::Fault;
 use super::world::World;
 use crate::server::Server;
 
-/// A file that is not empty.
+/// A non-empty file on a simulated node's disk, with its path and length.
 #[derive(Clone)]
 struct File {
     disk: MemDisk,

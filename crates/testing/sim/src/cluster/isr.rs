@@ -30,7 +30,8 @@ struct Member {
 }
 
 impl IsrWatch {
-    /// Checks the invariant. `may_delay` is true while a fault that delays requests is active.
+    /// Checks that no replica has rejoined the ISR without fetching since it left. `may_delay` is true while a fault that delays requests
+    /// is active.
     pub(super) fn look(
         &mut self,
         (now, may_delay): (Duration, bool),
@@ -53,7 +54,7 @@ impl IsrWatch {
                 if !is_silent || may_delay {
                     member.last_fetching = now;
                 }
-                // The leader is exempt, because an election adds it to the ISR without a fetch.
+                // Check that a replica joins the ISR only after a fetch. The leader is exempt, because an election adds it without one.
                 if is_in_sync && !member.is_in_sync && state.leader != node {
                     let is_online =
                         image.cluster.broker(node).is_some_and(|it| it.has_online_directory(directory));

@@ -17,14 +17,14 @@ pub(super) struct Batch {
     pub last_sequence: i32,
     /// The batch's CRC; `None` if compaction may rewrite the batch.
     crc: Option<u32>,
-    /// 0 where compaction may rewrite the batch.
+    /// The batch's size in bytes; 0 in a compacted topic, where compaction may rewrite the batch.
     pub bytes: u64,
-    /// 0 where compaction may rewrite the batch.
+    /// The batch's largest timestamp; 0 in a compacted topic, where compaction may change it.
     pub max_timestamp: i64,
 }
 
 impl Batch {
-    /// Whether a header is that of this batch.
+    /// Whether `header` has the same offset range and leader epoch as this recorded batch.
     pub(super) fn is(&self, header: &BatchHeader) -> bool {
         (self.base, self.end, self.epoch) == (header.base_offset, header.next_offset(), header.leader_epoch)
     }
@@ -36,7 +36,7 @@ pub(super) struct CommittedBatches {
 }
 
 impl CommittedBatches {
-    /// The batch with the highest offsets.
+    /// The committed batch with the highest offsets, if there is one.
     pub(super) fn last(&self) -> Option<Batch> {
         self.batches.values().next_back().map(|(batch, _)| *batch)
     }

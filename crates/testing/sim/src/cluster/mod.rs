@@ -1,4 +1,5 @@
-//! One seed of a whole cluster: controllers, brokers, the clients of [`workload`](crate::workload), and faults.
+//! Simulates a whole cluster from one random seed: controllers, brokers, the clients of [`workload`](crate::workload), and injected
+//! faults.
 //!
 //! ```text
 //! safety     faults hit random nodes, several at once        the replicas are checked continuously

@@ -8,7 +8,8 @@ use super::outage::Outage;
 use super::world::{Abort, World};
 use super::writable;
 
-/// A fault lasts up to one of these times: too short to be noticed, about a timeout, or several.
+/// The maximum durations in milliseconds, of which each injected fault gets one at random: too short to be detected, about one timeout,
+/// or several timeouts.
 const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
 /// The maximum random delay between stopping one node and the next in a planned shutdown.
 const STOP_GAP_MS: u64 = 600;
@@ -20,7 +21,7 @@ pub(super) const LIED_ABOUT: &str = "steady0-0/0";
 /// The injected faults that are still active, and when each ends.
 #[derive(Default)]
 struct Schedule {
-    /// Outages with their end times.
+    /// The injected outages that end at a scheduled time, each with that time, latest first.
     timed: Vec<(Duration, Outage)>,
     /// Faults that stay active until the last fault of the current fault sequence ends.
     held: Vec<Outage>,
@@ -67,7 +68,8 @@ fn duration(world: &mut World) -> Duration {
     Duration::from_millis(world.random.below(longest))
 }
 
-/// Begins a fault on one node, or on all in a random order.
+/// Injects a fault into one random node or, for a cluster-wide fault, into all nodes in random order. Returns the outages that it
+/// started.
 async fn strike(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
     let Some(of_each) = fault.of_each_node() else {
         let server = world.random.pick(&world.servers);

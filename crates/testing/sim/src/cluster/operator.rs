@@ -21,7 +21,8 @@ use crate::client::{Client, Lost};
 pub(super) const WAITS: Duration = Duration::from_secs(3);
 const UNCLEAN: i8 = 1;
 
-/// Takes the next step for each partition that waits for an unclean election.
+/// Acts as an operator: for each leaderless partition with no intact copy in its ISR or ELR, works toward an unclean election of the best
+/// remaining replica.
 pub(super) fn intervene(world: &World) -> Result<(), Abort> {
     if !world.has_lost_copies || absent(&world.servers).is_some() {
         return Ok(());

@@ -19,16 +19,16 @@ use crate::workload::transactions;
 const VOTERS: &[i32] = &[1, 3, 3];
 const ELIGIBLE_LEADERS: &str = "eligible.leader.replicas.version";
 
-/// A cluster, its clients and its faults.
+/// The configuration of one cluster simulation: its nodes, topics, client workloads and faults to inject.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The simulated runtime's delays and probabilities, and the planted bug.
     pub ground: SimConfig,
-    /// The nodes.
+    /// The ids of the simulated cluster's nodes by role, such as voters and brokers.
     pub roles: Roles,
     /// The cores, log directories and settings of each node.
     pub shape: Shape,
-    /// The kinds of faults that happen.
+    /// The kinds of faults to inject into the cluster in this simulation run.
     pub faults: Vec<Fault>,
     /// Whether `faults` are injected as repeated rounds in list order; the first fault of a round stays active until the last one ends.
     /// If false, the order is random.
@@ -37,7 +37,7 @@ pub struct Plan {
     pub count: u64,
     /// The maximum time between two faults.
     pub gap: Duration,
-    /// Topics with producers and consumers.
+    /// The topics that the simulation creates and runs producers and consumers on.
     pub topics: Vec<NewTopic>,
     /// There is a topic without records too.
     pub idle_topic: bool,
@@ -49,7 +49,7 @@ pub struct Plan {
     pub churn: bool,
     /// Replicas are moved between brokers, and preferred leaders are elected.
     pub reassignments: bool,
-    /// Clients delete records.
+    /// Whether the simulated clients send DeleteRecords requests.
     pub deletions: bool,
     /// The kinds of faults of the object store; `None` without tiered storage.
     pub store_faults: Option<Vec<StoreFault>>,

@@ -13,8 +13,8 @@
 //! | `producers_match_log` | a replica's producer state matches the producer ids and sequences in the log |
 //! | `watermark_never_falls` | a replica's high watermark never decreases while the replica is open |
 //!
-//! A replica with a flipped bit is not read until the damaged batch is gone, and then from its beginning. Of a tiered replica only the
-//! local log is read here; `tiered/remote_logs.rs` compares the rest with the same ledger.
+//! The check skips a replica with an injected bit flip until the damaged batch is gone, and then rereads it from the start. For a tiered
+//! replica it reads only the local log; `tiered/remote_logs.rs` compares the remote segments with the same list of committed batches.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -45,7 +45,7 @@ struct ObservedPartition {
     ledger: CommittedBatches,
     markers: Markers,
     leaders: BTreeMap<LeaderEpoch, NodeId>,
-    /// The highest watermark that any replica had in each epoch.
+    /// The largest high watermark observed on any replica, by leader epoch.
     committed: BTreeMap<LeaderEpoch, Offset>,
     /// The highest log start offset that any replica had.
     start: Offset,
@@ -242,7 +242,7 @@ impl ObservedPartition {
     }
 }
 
-/// The local start offset, if the replica is tiered and online.
+/// Returns the replica's local log start offset; `None` if its topic is not tiered or the replica is offline.
 pub(super) fn tiered_local_start(replica: &Partition) -> Option<Offset> {
     if replica.settings().tier.is_enabled { replica.view().map(|view| view.local_start) } else { None }
 }
@@ -353,7 +353,7 @@ pub(super) fn look_at_disks(
                     .map_while(Result::ok)
                     .any(|it| it.next_offset() == committed && it.verify_crc().is_ok())
             });
-            // A tiered log that has deleted the batch must still continue after it.
+            // A tiered replica may have deleted the last committed batch locally; accept that if its first segment starts after it.
             let is_remote = settings.tier.is_enabled
                 && disks.iter().any(|disk| first_segment(disk, &name) >= Some(committed));
             require("committed_is_on_disk", is_there || is_remote, || {

@@ -1,4 +1,5 @@
-//! Cluster simulations with a share group. They have their own plans, so they do not change the other cluster seeds.
+//! Cluster simulations with a share group. Their parameters are generated separately, so that they do not change what the seeds of the
+//! other cluster simulations produce.
 
 use headwater_runtime::Random;
 
@@ -9,7 +10,7 @@ use crate::scenario::Report;
 use crate::shares::{ShareClients, SharePlan};
 use crate::story;
 
-/// Runs a share group seed after applying `change` to its plans.
+/// Runs a cluster simulation with a share group workload. `change` can adjust the cluster and workload parameters generated from `seed`.
 #[must_use]
 pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> Report {
     let mut random = Random::new(seed ^ 0x5A_A2E5_5EED);

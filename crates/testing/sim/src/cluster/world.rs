@@ -1,4 +1,4 @@
-//! Holds the nodes of one seed, and advances virtual time while checking invariants.
+//! The simulated cluster of one run: owns its nodes, and advances virtual time while checking invariants.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -57,7 +57,7 @@ pub(super) struct World {
     pub random: Random,
     pub servers: Vec<Server>,
     pub client: Client,
-    /// The machine of the clients.
+    /// The simulated host on which the clients run.
     pub clients: Node,
     /// Nodes with disk errors in their current incarnation, which are therefore allowed to exit.
     pub ailing: BTreeSet<NodeId>,
@@ -161,7 +161,7 @@ impl World {
         Ok(())
     }
 
-    /// Advances virtual time until `missing` returns `None`.
+    /// Runs the simulation until `missing`, which describes a condition that is still unmet, returns `None`.
     pub(super) async fn until(&mut self, missing: impl Fn(&Self) -> Option<String>) -> Result<(), Abort> {
         self.until_or("converges", missing).await
     }

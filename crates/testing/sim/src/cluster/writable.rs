@@ -19,7 +19,8 @@ use super::world::{Abort, World};
 /// Roughly how long a node may accept records before it checks its free space again.
 const DISK_FILLS: Duration = Duration::from_secs(2);
 
-/// Sends one record to each partition of the long-lived topics, and waits for the partitions that must accept it.
+/// Checks write availability during faults: produces one record to each partition of the long-lived topics, and waits for
+/// acknowledgements from the partitions that should be writable.
 pub(super) async fn probe(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     if world.outages.iter().any(|(_, fault)| fault.slows_other_nodes()) {
         return Ok(());
@@ -52,7 +53,8 @@ fn can_commit(world: &World, state: &Partition, needed: usize) -> bool {
     can_lead && healthy(&state.replicas) >= needed
 }
 
-/// The number of healthy followers that end before the leader's local log; `None` unless the remote log metadata is unavailable.
+/// Counts the healthy followers that cannot catch up because their logs end below the leader's local log start offset while the remote
+/// log metadata is unavailable; `None` if that metadata is available.
 fn blocked_followers(world: &World, id: TopicIdPartition) -> Option<usize> {
     let metadata = world.image.as_ref()?.topics.by_name(METADATA_TOPIC)?;
     if can_commit(

@@ -10,9 +10,9 @@ pub type Order = (i32, u64);
 /// An offset commit that was sent.
 #[derive(Clone, Debug)]
 pub struct SentCommit {
-    /// The partition.
+    /// The partition for which the offset commit was sent.
     pub place: PartitionId,
-    /// The offset.
+    /// The offset that the simulated client tried to commit.
     pub offset: i64,
     /// The commit's position among the partition's commits.
     pub order: Order,
@@ -27,7 +27,7 @@ pub struct SentCommit {
 /// A commit that was acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AcknowledgedCommit {
-    /// The offset.
+    /// The committed offset that the coordinator acknowledged.
     pub offset: i64,
     /// The commit's position among the partition's commits.
     pub order: Order,
@@ -40,13 +40,13 @@ pub struct AcknowledgedCommit {
 pub struct FetchedOffset {
     /// The node incarnation that responded.
     pub incarnation: usize,
-    /// The partition.
+    /// The partition whose committed offset was fetched.
     pub place: PartitionId,
     /// The newest offset commit that had been acknowledged when the OffsetFetch request was sent.
     pub floor: Option<AcknowledgedCommit>,
     /// The offset; −1 for none.
     pub offset: i64,
-    /// The metadata string, which names the commit.
+    /// The committed offset's metadata string, which the simulation uses as the unique id of the commit.
     pub metadata: String,
 }
 
@@ -93,7 +93,7 @@ pub struct GroupHistory {
     pub synced: i32,
     /// All generations that JoinGroup returned.
     pub generations: Vec<JoinedGeneration>,
-    /// The numbers of join requests and join responses in the consumer protocol.
+    /// For the `consumer` group protocol: how many requests to join the group were sent, and how many got a response.
     pub newcomers: (u64, u64),
     /// The owners of each partition in each generation: member ids, or instance ids of static members.
     pub owners: BTreeMap<(i32, PartitionId), BTreeSet<String>>,
@@ -107,7 +107,7 @@ pub struct GroupHistory {
     pub late: Vec<LateCommit>,
     /// All OffsetFetch results.
     pub fetched: Vec<FetchedOffset>,
-    /// The final reads: one before and one after a clean restart.
+    /// The group's state as read at the end of the simulation: once before and once after a clean restart.
     pub views: Vec<GroupView>,
 }
 

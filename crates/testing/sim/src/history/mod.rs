@@ -11,7 +11,7 @@ use headwater_runtime::sim::Meetings;
 /// A partition, by its topic's id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PartitionId {
-    /// The topic.
+    /// The id of the partition's topic.
     pub topic: Uuid,
     /// Index of the partition.
     pub partition: i32,
@@ -20,9 +20,9 @@ pub struct PartitionId {
 /// Identifies a record. Each producer numbers its records in a partition from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RecordId {
-    /// The producer's number.
+    /// The number that the simulation assigned to the record's producer.
     pub producer: u32,
-    /// The record's number.
+    /// The record's serial number among those that its producer wrote to the partition, counted from 0.
     pub number: u64,
 }
 
@@ -37,7 +37,7 @@ pub struct Acknowledged {
     pub on_disk: bool,
 }
 
-/// A record that was sent.
+/// What the simulation remembers about a produced record: its checksums, its timestamp, and its acknowledgement if there was one.
 #[derive(Clone, Copy, Debug)]
 pub struct Sent {
     /// Checksum of key and value.
@@ -48,7 +48,7 @@ pub struct Sent {
     pub tombstone: bool,
     /// The record's creation time, in milliseconds.
     pub timestamp: i64,
-    /// Set by the first successful response.
+    /// The record's first successful Produce acknowledgement, if any.
     pub acknowledged: Option<Acknowledged>,
 }
 
@@ -139,7 +139,7 @@ pub struct PartitionHistory {
     pub leader_epochs: Vec<(usize, i32)>,
     /// ListOffsets(latest) results: the node incarnation, the acknowledged end offset at request time, and the returned offset.
     pub latest: Vec<(usize, i64, i64)>,
-    /// Positions of consumers that were out of range.
+    /// The cases in which a consumer's fetch offset in this partition was out of range.
     pub out_of_range: Vec<OutOfRange>,
     /// The requested and acknowledged DeleteRecords offsets.
     pub deletions: Deletions,
@@ -159,22 +159,22 @@ pub enum Retention {
     /// Unlimited retention.
     #[default]
     All,
-    /// `retention.bytes`.
+    /// Size-based retention, with the topic's `retention.bytes`.
     Bytes(u64),
-    /// `retention.ms`.
+    /// The topic keeps records for this many milliseconds (`retention.ms`).
     Time(i64),
 }
 
-/// A topic whose creation was acknowledged.
+/// The simulation's record of a successfully created topic: its partition count, durability and retention settings, and deletion state.
 #[derive(Clone, Debug)]
 pub struct TopicHistory {
     /// The topic's name, which a later topic may reuse.
     pub name: String,
     /// The partition count.
     pub partitions: i32,
-    /// The count in an unacknowledged CreatePartitions request; otherwise equal to `partitions`.
+    /// The partition count that an unacknowledged CreatePartitions request asked for; the current count if there is no such request.
     pub growing_to: i32,
-    /// acks=all waits for the disk.
+    /// Whether this topic acknowledges `acks=all` writes only after they are synced to disk.
     pub on_disk: bool,
     /// The topic is compacted: only the last record of each key must remain.
     pub compacted: bool,
@@ -213,15 +213,15 @@ pub struct MetadataFault {
 pub struct Counts {
     /// Records that were acknowledged.
     pub acknowledged: u64,
-    /// Records that consumers got.
+    /// The number of records that the simulated consumers received.
     pub seen: u64,
     /// Node starts that completed.
     pub starts: u64,
     /// The number of simulated power losses that occurred while the node's process was running.
     pub power_losses: u64,
-    /// Kills.
+    /// The number of times that a node's process was killed.
     pub kills: u64,
-    /// Clean stops.
+    /// The number of clean node shutdowns in the simulation run.
     pub clean_stops: u64,
     /// Injected disk errors.
     pub disk_faults: u64,
@@ -249,7 +249,7 @@ pub struct Counts {
     pub replaced_disks: u64,
     /// Log directories that failed.
     pub failed_directories: u64,
-    /// Disks that were filled.
+    /// The number of disk-full faults injected during the simulation run.
     pub full_disks: u64,
     /// Bits that were flipped in closed segments.
     pub flipped_bits: u64,
@@ -257,7 +257,7 @@ pub struct Counts {
     pub lost_segments: u64,
     /// Log directories that were restored from an old copy.
     pub rollbacks: u64,
-    /// Unclean elections of an intact copy that the operator requested.
+    /// The number of unclean leader elections that the simulated operator requested for a replica with an intact log.
     pub unclean_elections: u64,
     /// Seeds that ended early, because the faults together exceeded what replication protects against.
     pub unprotected: u64,
@@ -267,7 +267,7 @@ pub struct Counts {
     pub remote_read_bytes: u64,
     /// Times that a follower skipped records that are in remote storage.
     pub remote_restarts: u64,
-    /// How often I/O jobs overlapped with other jobs, writes and crashes.
+    /// How often simulated I/O jobs overlapped with other jobs, writes and crashes. It shows how much concurrency the run has tested.
     pub meetings: Meetings,
 }
 
@@ -316,17 +316,17 @@ pub struct History {
     pub topics: BTreeMap<Uuid, TopicHistory>,
     /// The partitions that any client used.
     pub partitions: BTreeMap<PartitionId, PartitionHistory>,
-    /// How each incarnation of the node ended; the last entry is the current one.
+    /// How each run of the node's process ended, in order. The last entry is the current run.
     pub incarnations: Vec<End>,
     /// Responses that arrived out of request order.
     pub disorder: Vec<String>,
-    /// Unexpected errors.
+    /// Descriptions of the unexpected errors that occurred during the simulation run.
     pub unexplained: Vec<String>,
     /// Metadata responses with missing or unexpected content.
     pub metadata_faults: Vec<MetadataFault>,
     /// Groups, by id.
     pub groups: BTreeMap<String, groups::GroupHistory>,
-    /// Transactions.
+    /// The recorded requests and responses of transactional producers and `read_committed` consumers.
     pub transactions: transactions::TransactionHistory,
     /// Groups that did not stabilize.
     pub restless: Vec<String>,

@@ -22,7 +22,7 @@ pub enum Outcome {
     Aborted,
 }
 
-/// One transaction.
+/// The simulation's record of one transaction: its transactional id, its records, and the outcome that its producer observed.
 #[derive(Clone, Debug, Default)]
 pub struct Transaction {
     /// The index of the transactional id that the transaction belongs to.
@@ -40,7 +40,7 @@ pub struct Transaction {
 pub struct CommittedRead {
     /// The node incarnation that responded.
     pub incarnation: usize,
-    /// The partition.
+    /// The partition that was fetched.
     pub place: PartitionId,
     /// The fetch offset.
     pub from: i64,
@@ -63,7 +63,7 @@ pub struct FetchedOffsets {
     pub transaction: Option<u32>,
 }
 
-/// All that is committed at the end of a scenario.
+/// The records and consumer offsets that transactions have committed by the end of a simulation scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LastCommitted {
     /// Offsets of the records that a `read_committed` consumer gets.

@@ -1,4 +1,4 @@
-//! Leader epochs.
+//! The leader epoch invariant: a partition's epoch never decreases, and it increases with every restart of the node.
 
 use super::kept;
 use crate::history::History;

@@ -14,7 +14,7 @@ use std::fmt;
 
 use crate::history::{History, PartitionHistory, PartitionId};
 
-/// One invariant.
+/// A named property that a simulation's recorded history must satisfy, with the function that checks it.
 pub struct Invariant {
     /// The name used in reports.
     pub name: &'static str,
@@ -119,7 +119,7 @@ impl fmt::Display for Violation {
     }
 }
 
-/// A violation of `invariant` unless it `holds`.
+/// Returns a violation of `invariant`, with the description from `what`, if `holds` is false.
 pub(crate) fn require(
     invariant: &'static str,
     holds: bool,

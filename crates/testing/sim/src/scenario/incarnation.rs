@@ -1,4 +1,4 @@
-//! One incarnation of the node: its start, its faults and its end.
+//! Simulates one run of the node's process: starts it, injects faults, and ends it with a shutdown, a kill or a power loss.
 
 use std::time::Duration;
 
@@ -48,7 +48,7 @@ async fn slow_appends(runtime: &Runtime, broker: &headwater_broker::broker::Brok
     }
 }
 
-/// Runs one incarnation, including its faults and its end.
+/// Simulates one lifetime of the node's process: starts it, injects faults for a random time, and terminates it.
 pub(super) async fn run(world: &mut World) {
     let termination = world.swarm.termination(&mut world.random);
     let lasts = world.swarm.lasts(&mut world.random);

@@ -27,7 +27,7 @@ use crate::workload::last_read::read_all;
 use crate::workload::topics::{NewTopic, create};
 use crate::workload::{Stage, Switch, Topic, audit, consumer, moves, producer, retention, transactions};
 
-/// The first producer number used for short-lived topics.
+/// The first number assigned to the simulated producers that write to short-lived topics.
 const PASSING_PRODUCERS: u32 = 1_000;
 /// The virtual-time limit for a fault-free node to start serving and for clients to finish.
 const REST: Duration = Duration::from_secs(60);
@@ -38,12 +38,12 @@ const WORK: Duration = Duration::from_millis(60);
 /// A bug that is planted to verify that an invariant detects it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Planted {
-    /// No bug.
+    /// The simulation runs without an injected bug.
     #[default]
     Nothing,
     /// Syncs of partitions succeed and make nothing durable.
     SyncsLie,
-    /// Records are treated as durable although they were acknowledged from memory.
+    /// Injected bug: records are treated as durable although they were acknowledged before being synced to disk.
     MemoryTakenForDisk,
     /// Injected bug: producers send no sequence numbers, although the checker treats them as idempotent.
     NoSequences,
@@ -63,14 +63,14 @@ pub enum Planted {
     MovesElsewhere,
     /// Injected bug: data appended during a sync is wrongly treated as synced.
     SyncsForget,
-    /// A bug in the product's own code.
+    /// A bug injected into Headwater's own code, rather than into the simulation.
     InProduct(PlantedBug),
 }
 
 /// The result of running a seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
-    /// The seed.
+    /// The random seed of the simulation run.
     pub seed: u64,
     /// Hash of everything that happened.
     pub trace_hash: u64,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use headwater_share::AcknowledgeType;
 
-/// A partition and an offset.
+/// Identifies a record in the share group's topic by its partition index and offset.
 pub(super) type RecordId = (i32, i64);
 
 /// A record that a consumer has received.
@@ -40,9 +40,9 @@ pub(super) struct ShareHistory {
     pub deliveries: Vec<Delivery>,
     /// By partition, the offset below which records may have been deleted.
     pub deleted_before: BTreeMap<i32, i64>,
-    /// Responses that no client should get.
+    /// Descriptions of the responses received in this simulation that a correct broker would never send.
     pub unexpected: Vec<String>,
-    /// The final state, set once the group has no lag.
+    /// The share group's state at the end of the simulation, recorded once the group has no lag.
     pub end: Option<End>,
 }
 

@@ -37,7 +37,7 @@ pub(super) fn check(plan: &SharePlan, history: &ShareHistory, has_true_clocks: b
     outcomes.into_iter().filter_map(Result::err).collect()
 }
 
-/// Checks each delivery against each later one of the same record.
+/// Runs `check` on every pair of share group deliveries of the same record, passing the earlier delivery first.
 fn each_pair(
     records: &ByRecord<'_>,
     check: impl Fn(&Delivery, &Delivery) -> Result<(), Violation>,
@@ -54,7 +54,7 @@ fn acknowledged(delivery: &Delivery, kind: AcknowledgeType) -> Option<Acknowledg
     delivery.acknowledgement.filter(|it| it.kind == kind)
 }
 
-/// Whether `second` comes from the leader of `first` or from a successor.
+/// Whether the record delivery `second` happened in the same leader epoch as `first` or a later one; false if either epoch is unknown.
 fn is_same_or_later_epoch(first: &Delivery, second: &Delivery) -> bool {
     first.epoch.zip(second.epoch).is_some_and(|(first, second)| first <= second)
 }
@@ -74,7 +74,7 @@ fn accepted_never_returns(first: &Delivery, second: &Delivery) -> Result<(), Vio
     require("share_accepted_never_returns", !returns, || format!("{first:?}, then {second:?}"))
 }
 
-/// A released record is not delivered again before its back-off is over.
+/// Checks that a record released after its `first` delivery was not delivered again (`second`) before its redelivery back-off ended.
 fn backs_off(plan: &SharePlan, first: &Delivery, second: &Delivery) -> Result<(), Violation> {
     let Some(release) = acknowledged(first, Release).filter(|it| it.confirmed.is_some()) else {
         return Ok(());
@@ -121,7 +121,7 @@ fn keys_in_order(records: &ByRecord<'_>, end: Option<&End>) -> Result<(), Violat
     Ok(())
 }
 
-/// With a dead-letter topic, each record was accepted, has a dead letter, or was deleted.
+/// Checks, for a share group with a dead-letter topic, that each record was accepted, dead-lettered or deleted from the log.
 ///
 /// With `share.auto.offset.reset=latest`, the check starts at the first delivered record in the topic's original partitions, and at
 /// offset 0 in added partitions.

@@ -29,10 +29,10 @@ const DEAD_LETTER_TOPIC: &str = "dlq.jobs";
 /// How long a consumer holds the lock on an acquired record (`group.share.record.lock.duration.ms`).
 const LOCK: Duration = Duration::from_millis(1_500);
 
-/// The group, its topic and its consumers.
+/// The parameters of a simulated share group workload: the group's settings, and the numbers of partitions and consumers.
 #[derive(Clone, Debug)]
 pub struct SharePlan {
-    /// Partitions of the topic.
+    /// The partition count of the topic that the simulated share group consumes.
     pub partitions: i32,
     /// The number of consumers.
     pub consumers: u64,
@@ -90,7 +90,7 @@ impl SharePlan {
     }
 }
 
-/// The state shared by all clients of the group.
+/// The state that the simulated producers and consumers of a share group workload have in common.
 struct Workload {
     client: Client,
     plan: SharePlan,
@@ -144,7 +144,7 @@ impl ShareClients {
         Self { plan, switch, history, task: client.runtime.spawn_local("share group", setup::run(workload)) }
     }
 
-    /// Whether a record was delivered.
+    /// Whether any record has been delivered to a share consumer in this simulation run.
     pub(crate) fn has_begun(&self) -> bool {
         !self.history.borrow().deliveries.is_empty()
     }
@@ -158,7 +158,7 @@ impl ShareClients {
         self.task.is_finished()
     }
 
-    /// How many deliveries there were.
+    /// The total number of record deliveries to the share group's consumers.
     pub(crate) fn deliveries(&self) -> u64 {
         self.history.borrow().deliveries.len() as u64
     }

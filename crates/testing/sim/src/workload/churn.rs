@@ -15,7 +15,8 @@ use crate::client::Client;
 /// The number of topic names that the workload uses.
 const ROUNDS: u32 = 6;
 
-/// Runs until `switch` stops it. Topics that remain are added to `kept`.
+/// Repeatedly creates, fills, deletes and expands topics, for `ROUNDS` rounds or until the workload is stopped. Topics that still exist
+/// are added to `kept`.
 pub async fn churn(client: Client, switch: Switch, first_producer: u32, kept: Rc<RefCell<Vec<Topic>>>) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut producer = first_producer;
@@ -58,7 +59,7 @@ pub async fn churn(client: Client, switch: Switch, first_producer: u32, kept: Rc
     }
 }
 
-/// Writes a few batches.
+/// Runs an idempotent producer briefly, to write a few batches to a short-lived topic.
 async fn fill(client: &Client, number: u32, topic: &Topic) {
     let plan = Plan {
         number,

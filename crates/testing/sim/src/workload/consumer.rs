@@ -47,7 +47,7 @@ pub struct Plan {
 /// The result of one partition in a Fetch response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FetchOutcome {
-    /// Success, with or without records.
+    /// The fetch of the partition succeeded, with or without records.
     Consumed,
     /// A retriable error.
     Retry,
@@ -86,7 +86,7 @@ impl Consumer {
         self
     }
 
-    /// Consumes until the switch signals a stop.
+    /// Consumes records, reconnecting after errors, until the simulation tells its clients to finish.
     pub async fn run(mut self) {
         while self.switch.stage() == Stage::Running {
             if self.session().await.is_err() {

@@ -20,7 +20,7 @@ const ALL: i64 = -1;
 /// Longest pause between two deletions.
 const PAUSE: Duration = Duration::from_millis(60);
 
-/// Deletes records at random intervals until `switch` stops it.
+/// Sends DeleteRecords requests for random partitions of `topic` at random intervals, until the workload is stopped.
 pub async fn delete_records(client: Client, switch: Switch, topic: Topic) {
     let mut random = Random::new(client.runtime.random_u64());
     while switch.stage() == Stage::Running {

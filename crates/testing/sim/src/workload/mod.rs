@@ -46,10 +46,10 @@ pub struct Switch {
 /// Tells the simulated clients whether to keep running, finish their pending work, or stop.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
-    /// Keep running.
+    /// The simulated clients keep running their workload.
     #[default]
     Running,
-    /// Finish pending work, then stop.
+    /// The simulated clients finish their pending work, and then stop.
     Finishing,
     /// Stop.
     Over,

@@ -16,11 +16,12 @@ use super::{Stage, Switch, Topic};
 use crate::client::{Client, Lost};
 use crate::history::{Move, PartitionId};
 
-/// Longest pause between two moves.
+/// The maximum pause between two of the workload's requests to move a partition to another log directory.
 const PAUSE: Duration = Duration::from_millis(80);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// Moves partitions at random intervals until `switch` stops it. `astray` plants a bug: moves go to the wrong directory.
+/// Moves random partitions between log directories at random intervals, until the workload is stopped. `astray` injects a bug: moves go
+/// to the wrong directory.
 pub async fn move_about(
     client: Client,
     switch: Switch,

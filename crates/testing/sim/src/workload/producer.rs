@@ -36,7 +36,7 @@ pub struct Plan {
     pub idempotent: bool,
     /// A planted bug: acks=all without idempotence, as if the producer's sequences were lost.
     pub without_sequences: bool,
-    /// Version of Produce.
+    /// The API version of the simulated producer's Produce requests.
     pub version: i16,
     /// The maximum in-flight requests; Kafka's client allows five with idempotence.
     pub max_under_way: usize,
@@ -78,7 +78,7 @@ impl Producer {
         self
     }
 
-    /// Produces until the switch signals a stop and everything is acknowledged.
+    /// Produces records until the simulation tells its clients to stop and all records are acknowledged.
     pub async fn run(mut self) {
         while self.switch.stage() != Stage::Over {
             match self.session().await {
@@ -91,7 +91,7 @@ impl Producer {
         }
     }
 
-    /// Produces on one connection.
+    /// Opens a connection, resends the unacknowledged batches, and keeps producing until the workload ends or the connection is lost.
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
         self.under_way.clear();
@@ -216,7 +216,7 @@ impl Producer {
         }
     }
 
-    /// Applies a response to the queues; false if a batch must be resent.
+    /// Applies a Produce response to the simulated producer's per-partition batch queues. Returns false if a batch must be resent.
     fn settle(
         &mut self,
         incarnation: usize,
@@ -314,7 +314,7 @@ impl Producer {
         }
     }
 
-    /// Rewinds each failed queue to its first batch once it has no request in flight.
+    /// Prepares each partition with a failed batch to resend from its first unacknowledged batch, once it has no request in flight.
     fn start_over(&mut self) {
         for index in 0..self.queues.len() {
             let waits = self.under_way.iter().any(|(_, parts)| parts.iter().any(|part| part.0 == index));

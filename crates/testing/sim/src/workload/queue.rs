@@ -18,7 +18,7 @@ pub struct Batch {
     pub drafts: Vec<UnsentRecord>,
     /// The sequence number of the batch's first record.
     pub base_sequence: i32,
-    /// How its records are compressed.
+    /// The batch's compression codec.
     pub codec: Codec,
 }
 
@@ -28,14 +28,14 @@ pub struct Queue {
     pub topic: Topic,
     /// The target partition.
     pub place: PartitionId,
-    /// Number of the next record.
+    /// The serial number that the simulated producer gives to the next record in this queue.
     pub next_number: u64,
     /// The unacknowledged batches, in order.
     pub batches: VecDeque<Batch>,
     /// The number of batches at the front that are in flight.
     pub sent: usize,
     next_sequence: i32,
-    /// The first record of the latest batch that was acknowledged.
+    /// The number of the first record in the newest acknowledged batch.
     newest_acknowledged: u64,
     /// Whether the partition has state for this producer. Until it does, the broker accepts any sequence number, so only one batch may be
     /// in flight.
@@ -45,7 +45,7 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// An empty queue.
+    /// Creates a simulated producer's empty queue of unacknowledged batches for one partition.
     #[must_use]
     pub fn new(topic: &Topic, partition: i32) -> Self {
         Self {
@@ -113,7 +113,7 @@ impl Queue {
     }
 }
 
-/// Sequences wrap to 0 after 2^31 − 1.
+/// Advances a producer sequence number by `count`, wrapping to 0 after 2^31 − 1.
 fn advance(sequence: i32, count: usize) -> i32 {
     ((i64::from(sequence) + count as i64) % (i64::from(i32::MAX) + 1)) as i32
 }

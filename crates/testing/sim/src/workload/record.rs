@@ -1,4 +1,4 @@
-//! Test records that embed their producer and partition.
+//! Generates the simulation's records. Each encodes its topic id, partition, producer and serial number, so that readers can identify it.
 
 use headwater_base::{ProducerEpoch, ProducerId, Uuid};
 use headwater_records::{
@@ -18,13 +18,13 @@ const MAX_BATCH: usize = 16 << 20;
 /// A record before it is put into a batch.
 #[derive(Clone, Debug)]
 pub struct UnsentRecord {
-    /// Key, or null.
+    /// The test record's key; `None` for a null key.
     pub key: Option<Vec<u8>>,
     /// The record's value: its encoded identity and padding. For a tombstone (`None`), a header holds the identity.
     pub value: Option<Vec<u8>>,
     /// The encoded topic id, partition, producer and record number.
     pub identity: Vec<u8>,
-    /// Has a header.
+    /// Whether the test record gets an extra record header, besides the one that identifies a tombstone.
     pub header: bool,
     /// The record's timestamp, in milliseconds.
     pub timestamp: i64,
@@ -96,7 +96,7 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// A producer without idempotence.
+    /// The producer id and epoch (both −1) that a non-idempotent producer writes in its batches.
     pub const NONE: Identity = Identity { producer_id: -1, producer_epoch: -1 };
 }
 

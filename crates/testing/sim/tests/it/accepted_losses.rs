@@ -1,4 +1,4 @@
-//! Records that no replica has: how they are reported, and how an operator gives them up.
+//! Tests how records that are lost on all replicas are reported, and how an operator accepts their loss with `accept-loss`.
 
 use std::time::Duration;
 

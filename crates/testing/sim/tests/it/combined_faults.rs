@@ -16,7 +16,7 @@ const LOST: &[&str] = &["leader_has_committed", "leader_has_acknowledged", "in_s
 /// The invariants that fail when replicas have different records below their high watermarks.
 const DIVERGED: &[&str] = &["committed_stays", "in_sync_serve_same"];
 
-/// Three brokers with a dedicated controller, and these faults repeated in rounds.
+/// Configures a simulation with three brokers and a dedicated controller, in which `faults` are injected in three rounds.
 fn rounds(faults: &[Fault], plan: &mut Plan) {
     only(faults[0], plan);
     (plan.faults, plan.in_rounds, plan.count) = (faults.to_vec(), true, 3 * faults.len() as u64);

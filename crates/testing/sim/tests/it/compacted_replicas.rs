@@ -1,4 +1,5 @@
-//! Compaction removes the batches from which a new replica would learn the start offsets of leader epochs.
+//! Tests replication of compacted topics, where compaction removes the batches from which a new replica would learn the start offsets of
+//! leader epochs.
 
 use std::time::Duration;
 

@@ -100,7 +100,8 @@ fn fetch(topic: &Topic, fetch_offset: i64) -> FetchRequest {
     }
 }
 
-/// Each fetch waits for a record that a later request on the same connection produces.
+/// Repeatedly sends a long-poll Fetch and then a Produce on the same connection, and checks that the produced record completes the Fetch
+/// promptly.
 async fn wait_for_own_records(client: Client, topic: Topic) {
     let mut connection = client.connect().await.unwrap();
     for offset in 0..100 {

@@ -1,4 +1,5 @@
-//! Leadership while several replicas lack the same segment and the controller holds preferred elections.
+//! Tests partition leadership when several replicas have lost the same segment and the controller keeps running preferred leader
+//! elections.
 
 use std::time::Duration;
 
@@ -8,7 +9,8 @@ use crate::lost_logs::Cluster;
 
 const TOPIC: &str = "large";
 
-/// A stopped cluster in which the `damaged` nodes lack a segment. Its repair outlasts several preferred elections.
+/// Creates a stopped cluster in which the `damaged` nodes lack a log segment. Fetches are so small that repairing the segment outlasts
+/// several preferred leader elections.
 fn without_segment(replicas: [i32; 3], damaged: &[i32]) -> Cluster {
     let cluster = Cluster::with_settings(&[
         ("leader.imbalance.check.interval.seconds", "2"),
@@ -27,7 +29,8 @@ fn is_repaired(cluster: &Cluster, id: i32) -> bool {
     cluster.replica(id, TOPIC).damage().is_empty()
 }
 
-/// Only node 1 is complete, and it starts after the others have failed to repair each other. Returns when it serves the repair.
+/// Builds a cluster in which only node 1 has an intact log, and starts that node after the two damaged replicas have failed to repair
+/// each other. Returns once node 1 leads, so that they can repair from it.
 fn during_repair(replicas: [i32; 3]) -> Cluster {
     let cluster = without_segment(replicas, &[2, 3]);
     cluster.start(&[2, 3]);

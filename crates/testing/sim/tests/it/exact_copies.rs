@@ -57,7 +57,7 @@ async fn fill(runtime: Runtime, client: Properties, topic_id: Uuid, offsets: Vec
     assert!(log.append_copied(&mut buffer).await.unwrap_err().to_string().contains("promoted"));
 }
 
-/// Produces a record at `end`, and returns the offsets of all records.
+/// Produces a record and asserts that it gets the offset `end`. Then consumes the partition, and returns the offsets of all its records.
 async fn continue_and_read(runtime: Runtime, mut client: Properties, end: i64) -> Vec<i64> {
     let producer = Producer::from_properties(&runtime, &client).unwrap();
     assert_eq!(producer.send(Record::new(TOPIC, end.to_string())).await.unwrap().offset, end);

@@ -193,7 +193,7 @@ fn records_while_flapping(three: &ThreeNodes, node: &Server) -> i64 {
     offset() - before
 }
 
-/// Three serving nodes, of which the third is a standby controller.
+/// Starts a three-node cluster in which the third node is a standby controller, and waits until all nodes serve requests.
 fn third_stands_by(of_third: &[(&str, &str)]) -> ThreeNodes {
     let three = ThreeNodes::new(1, of_third);
     three.nodes[2].kill();

@@ -16,7 +16,7 @@ fn set_free(node: &Server, free: u64) {
     node.disks()[0].report_space(Space { total: TOTAL, free });
 }
 
-/// Three partitions under load. Free space is so low that the nodes check it at every append.
+/// Starts a three-node cluster and writes to three partitions. Free disk space is so low that the nodes check it at every append.
 fn nearly_full(planted: PlantedBug) -> ThreeNodes {
     let three = ThreeNodes::with_bug(1, &[], planted);
     three.nodes.iter().for_each(|node| set_free(node, TOTAL / 20 + 500));

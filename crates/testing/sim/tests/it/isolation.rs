@@ -15,7 +15,8 @@ fn is_active(node: &Server) -> bool {
     node.broker().is_some_and(|broker| broker.quorum.status().is_active)
 }
 
-/// The first node is the only controller. The second leads a topic that is written to, and the third follows.
+/// Starts a test cluster with producers writing to one topic. Node 1 is the only controller, node 2 leads the topic's partitions, and
+/// node 3 follows.
 fn leader_and_follower(unclean_elections: bool) -> ThreeNodes {
     let three = ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
     let mut topic = NewTopic::new(TOPIC);

@@ -1,4 +1,5 @@
-//! A BrokerRegistration of a killed process that reaches the controller after that of its successor.
+//! Tests that a broker registers again if a delayed BrokerRegistration request from its killed predecessor reaches the controller after
+//! its own.
 
 use std::time::Duration;
 

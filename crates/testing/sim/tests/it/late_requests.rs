@@ -23,7 +23,7 @@ use crate::support::SingleNode;
 use crate::three::{TOPIC, ThreeNodes};
 
 const ID: &str = "id";
-/// Time for the coordinator to load, or to write its markers.
+/// How long the test sleeps to let the transaction coordinator load its state or write its markers.
 const REST: Duration = Duration::from_millis(500);
 
 async fn initialize(client: &Client) -> i64 {
@@ -101,7 +101,7 @@ fn a_marker_after_a_long_silence_has_to_be_sent_again() {
     three.sim.run_until(async move {
         let mut connection = client.connect().await.unwrap();
         let refused = ErrorCode::NotLeaderOrFollower;
-        // The idle seconds, the level of `transaction.version`, and the expected error code.
+        // Each case: the seconds idle before sending WriteTxnMarkers, the marker's `transaction.version`, and the expected error.
         let cases =
             [(10, 0, ErrorCode::None), (30, 0, refused), (0, 0, ErrorCode::None), (30, 2, ErrorCode::None)];
         for (producer_epoch, (silence_s, transaction_version, expected)) in (0..).zip(cases) {

@@ -1,4 +1,4 @@
-//! Cases E3, P2 and P8: clients that exceed a node's memory or idle time limits.
+//! Tests of clients that exceed a node's request memory or idle time limits (failure cases E3, P2 and P8).
 
 use std::time::Duration;
 
@@ -93,7 +93,8 @@ fn p8_unread_responses_apply_backpressure() {
     });
 }
 
-/// A connection that trickles bytes without completing its first request is idle. Later requests may arrive slowly.
+/// The idle timeout closes a connection that has not completed its first request, even if bytes keep arriving. Later requests may arrive
+/// slowly.
 #[test]
 fn p2_a_first_request_that_does_not_come_ends_the_connection() {
     const IDLE: Duration = Duration::from_secs(10);

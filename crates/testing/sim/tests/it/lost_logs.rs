@@ -47,7 +47,7 @@ const USUAL: Setup = Setup {
 };
 
 impl Cluster {
-    /// Three nodes, and [`RECORDS`] in the partition of a topic with the replicas 3, 2 and 1.
+    /// Starts three nodes, creates a single-partition topic with the replicas 3, 2 and 1, and writes [`RECORDS`] records to it.
     fn new(setup: Setup) -> Self {
         let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), setup.level)]);
         let roles =
@@ -130,7 +130,7 @@ impl Cluster {
         self.three.until(|_| ids.iter().all(|id| self.node(*id).phase() == Phase::Serving));
     }
 
-    /// Stops the nodes one after the other. Node 3 is the last member of the ISR then.
+    /// Stops nodes 1, 2 and 3 in that order, which leaves node 3 as the last ISR member.
     pub fn stop_in_order(&self) {
         (1..=3).for_each(|id| self.stop(id));
     }
@@ -443,7 +443,7 @@ fn a_rolled_back_replica_truncates_no_other() {
         cluster.assert_stays_leaderless("pair");
         cluster.elect_uncleanly();
         assert_eq!(cluster.records_with("pair", &[2, 3]), 2 * RECORDS);
-        // Once the rolled-back replica has caught up, it is trusted again.
+        // Check that the replica that was restored from an old copy can lead again, now that it has caught up.
         cluster.stop(2);
         cluster.start(&[3]);
         assert_eq!(cluster.records_with("pair", &[3]), 2 * RECORDS);

@@ -55,7 +55,7 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
         ];
         let topic = bench.topic_with("t", &compacted).await;
         for number in 0..RECORDS {
-            // Every fifth record survives compaction; those in between are removed.
+            // Give every fifth record a unique key, so that it survives compaction. The others share a key and are compacted away.
             let key = if number % 5 == 0 { format!("key {number}") } else { "key".to_owned() };
             bench.write(&topic, &key).await;
             bench.client.runtime.sleep(Duration::from_millis(5)).await;
@@ -70,7 +70,8 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
     });
 }
 
-/// In a future replica, gaps from a power loss are indistinguishable from compaction gaps. The source log still has all records.
+/// A copy to another log directory that a power loss left incomplete must not replace the source log, which still has all records. The
+/// gaps in such a copy are indistinguishable from compaction gaps.
 #[test]
 fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
     let mut moved = 0;

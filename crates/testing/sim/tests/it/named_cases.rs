@@ -25,7 +25,7 @@ fn d1_kill_in_the_middle_of_appends() {
     assert_eq!(counts.lost_rightly, 0, "a kill takes nothing, whatever was promised");
 }
 
-/// All replicas lose power at the same moment, hundreds of times.
+/// Runs simulations with hundreds of power losses in total, each of which affects all replicas at once, and checks the invariants.
 #[test]
 fn d2_power_loss() {
     let swarm = Swarm { power_losses: true, early_deaths: true, ..Swarm::none(8) };

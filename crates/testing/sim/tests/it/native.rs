@@ -183,7 +183,8 @@ fn take(spans: &Spans, partition: i32, offset: i64) {
     story.partitions[partition as usize].delivered.insert(offset);
 }
 
-/// Runs a series of members. Each consumes for a while, and is then either closed or dropped.
+/// Runs one consumer group member after another until the test ends. Each consumes for a random time, and is then closed or dropped
+/// without closing.
 async fn read(runtime: Runtime, config: Properties, mut random: Random, story: Shared) {
     while !story.borrow().over {
         let consumer = Consumer::from_properties(&runtime, &config).expect("a configuration");
@@ -329,7 +330,7 @@ struct SeedResult {
     trace: u64,
 }
 
-/// Runs a seed.
+/// Runs one simulation of the Rust client against a node with faults, using this random seed and the injected bug `planted`, if any.
 fn play(seed: u64, planted: Planted) -> SeedResult {
     let mut world = World::new(seed);
     if planted == Planted::SyncsLie {

@@ -28,7 +28,7 @@ fn at(index: i32) -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// One client of each kind.
+/// The admin client, producer and consumer under test.
 struct Clients {
     runtime: Runtime,
     address: String,
@@ -65,7 +65,7 @@ impl Clients {
         })
     }
 
-    /// The configuration of one more client.
+    /// Returns the properties for a new test client: the node's `bootstrap.servers` plus the settings in `pairs`.
     fn with(&self, pairs: &[(&str, &str)]) -> Properties {
         let mut all = properties([("bootstrap.servers", self.address.as_str())]);
         all.extend(properties(pairs.iter().copied()));
@@ -204,7 +204,7 @@ impl World {
         Clients::new(&self.runtime, &self.server.address().to_string())
     }
 
-    /// Runs a task on the clients' machine.
+    /// Starts a client API call on the simulated client host. Returns a future of its outcome and duration.
     fn begin(&self, clients: &Rc<Clients>, call: Call) -> impl Future<Output = (Outcome, Duration)> + use<> {
         let (clients, runtime) = (clients.clone(), self.runtime.clone());
         let task = self.runtime.spawn_local("call", async move {
@@ -383,7 +383,7 @@ fn an_idle_partition_holds_up_no_other() {
         let (begun, mut read) = (clients.runtime.now(), 0);
         while read < 402 {
             read += consumer.poll(Duration::from_secs(5)).await.unwrap().len();
-            // Simulated processing time, which must not delay the next fetches.
+            // Sleep to simulate record processing. This must not delay the consumer's next fetches.
             clients.runtime.sleep(Duration::from_millis(5)).await;
         }
         let took = clients.runtime.now().since(begun);

@@ -11,14 +11,14 @@ use headwater_client::{Admin, Consumer, Producer, Record};
 
 use crate::three::{TOPIC, ThreeNodes, start};
 
-/// Longer than the request timeout, after which a consumer gives up a dead leader.
+/// The tests' poll timeout. It exceeds the request timeout, so that a consumer can give up on a dead leader within one poll.
 const WAIT: Duration = Duration::from_secs(60);
 
 fn partition() -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
 }
 
-/// Node 1 is the controller. Node 2 leads the partition, and node 3 follows.
+/// A simulated three-node test cluster: node 1 is the controller, node 2 leads the test partition, and node 3 follows.
 struct World(ThreeNodes);
 
 impl World {
@@ -74,7 +74,7 @@ impl World {
         })
     }
 
-    /// Reads exactly these offsets, and pauses.
+    /// Resumes the consumer, asserts that it receives exactly these offsets, and pauses it again.
     fn expect_offsets(&self, consumer: &Rc<Consumer>, offsets: std::ops::Range<i64>) {
         let consumer = Rc::clone(consumer);
         self.0.sim.run_until(async move {

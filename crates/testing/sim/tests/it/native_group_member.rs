@@ -1,4 +1,4 @@
-//! `GroupMember` of the native client against a simulated node.
+//! Tests the Rust client's `GroupMember`, which joins groups with a custom protocol, against a simulated node.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -63,7 +63,7 @@ impl Events {
         self.0.borrow().clone()
     }
 
-    /// Waits until this is the last event; returns how long that took.
+    /// Waits until `event` is the most recently recorded group event, and returns how long that took.
     async fn wait_for(&self, runtime: &Runtime, event: &str) -> Duration {
         let start = runtime.now();
         while self.0.borrow().last().is_none_or(|last| last != event) {

@@ -27,7 +27,7 @@ fn may_move<T: Send>(value: T) -> T {
     value
 }
 
-/// Records with the timestamps 0, 10, 20 and so on.
+/// Creates the topic `t` and produces `count` records with the timestamps 0, 10, 20 and so on.
 async fn fill(base: &BaseConfig, count: i64) {
     let configs = vec![("retention.ms".to_owned(), Some("-1".to_owned()))];
     base.admin().build().unwrap().create_topic(NewTopic { configs, ..NewTopic::new("t") }).await.unwrap();

@@ -1,4 +1,4 @@
-//! A simulated node, and the shared handles of the native client on another machine.
+//! A test fixture with a simulated broker, and the native client's thread-safe handles on a separate simulated host.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -50,7 +50,8 @@ pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(Client
     });
 }
 
-/// Another machine with a client thread.
+/// Adds a simulated client host. Returns the host, its runtime, and a configuration for clients that run there and connect to the test
+/// broker.
 pub fn add_machine(bench: &SingleNode, name: &str) -> (Node, Runtime, BaseConfig) {
     let machine = bench.sim.add_node(name, 1);
     let runtime = bench.sim.start(machine, |_| async {});

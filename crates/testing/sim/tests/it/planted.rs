@@ -3,7 +3,8 @@
 use headwater_sim::faults::Swarm;
 use headwater_sim::{Planted, run, run_with};
 
-/// The maximum seeds to try. Any product change alters all schedules, so this is many times what any bug needs.
+/// The maximum number of random seeds to try until the simulation detects an injected bug. Any code change alters every seed's schedule,
+/// so this is many times the number that any bug needs.
 const SEARCH: u64 = 1_000;
 
 /// Runs seeds until the invariant detects the bug.

@@ -34,7 +34,8 @@ pub fn finds_in(invariants: &[&str], bug: PlantedBug, change: impl Fn(&mut Plan)
     });
 }
 
-/// As [`finds_in`], for any kind of seed.
+/// Asserts that some seed makes the simulation violate one of `invariants` with `bug` injected, and none without it. Like [`finds_in`],
+/// but the caller supplies the simulation as `run`.
 pub fn finds_with(invariants: &[&str], bug: PlantedBug, run: impl Fn(u64, PlantedBug) -> Report) {
     let play = |seed, planted| run_caught(seed, |seed| run(seed, planted)).violations;
     let found = (0..SEARCH).find(|seed| {

@@ -1,4 +1,5 @@
-//! Bugs that are planted in the product's own transactions, each with the invariant that finds it.
+//! Tests that inject deliberate bugs into the broker's transaction handling, and check that the expected simulation invariant detects
+//! each one.
 
 use headwater_base::PlantedBug;
 use headwater_sim::Planted;

@@ -24,14 +24,15 @@ fn replica(node: &Server) -> Arc<Partition> {
     node.broker().unwrap().partitions.partition(&name()).unwrap()
 }
 
-/// The batches of the first segment, without the zeros that may follow them.
+/// Reads the first `len` bytes of a node's first segment file, which excludes any preallocated zeros after the batches.
 fn segment(node: &Server, len: usize) -> Vec<u8> {
     let mut bytes = read_whole(&node.disks()[0], SEGMENT, u64::MAX).unwrap().unwrap_or_default();
     bytes.truncate(len);
     bytes
 }
 
-/// A partition on nodes 1 and 2 with `count` batches, of which a segment holds 12.
+/// Starts a three-node cluster with a partition replicated on nodes 1 and 2, and writes `count` batches to it. Each segment holds 12
+/// batches.
 fn two_replicas(count: usize) -> ThreeNodes {
     with_two_replicas(ThreeNodes::new(1, &[]), count)
 }
@@ -43,7 +44,8 @@ fn with_two_replicas(three: ThreeNodes, count: usize) -> ThreeNodes {
     three
 }
 
-/// Flips a bit in a byte of a batch, and returns the first eight batches as they were.
+/// Corrupts the node's segment by flipping a bit in byte `byte` of batch number `batch`. Returns the original bytes of the first eight
+/// batches.
 fn flip(node: &Server, batch: u64, byte: u64) -> Vec<u8> {
     let size = headwater_records::BatchHeader::parse(&segment(node, 1_000)).unwrap().size();
     let before = segment(node, 8 * size);

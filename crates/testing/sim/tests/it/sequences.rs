@@ -1,4 +1,4 @@
-//! Case R6: a partition's idempotent producer state, including across power losses.
+//! Tests a partition's sequence checks for idempotent producers, including across power losses (test case R6).
 
 use headwater_base::ErrorCode;
 use headwater_protocol::Records;
@@ -34,7 +34,7 @@ async fn send(
         value: Some(b"value".to_vec()),
         identity: Vec::new(),
         header: false,
-        // Use the current time: a restart expires producers that have been idle for a day.
+        // Give the record the current time: a broker restart expires producers whose last timestamp is over a day old.
         timestamp: bench.client.runtime.wall_clock_ms(),
     };
     let bytes = encode(&vec![draft; count], identity, base_sequence, Codec::None);
@@ -90,7 +90,7 @@ fn r6_sequences_are_remembered() {
     }
 }
 
-/// The first response after a kill includes everything that was visible before it.
+/// After a kill and restart, the first Fetch response has a high watermark that covers all records that were readable before.
 #[test]
 fn d1_a_kill_does_not_take_the_high_watermark_back() {
     for seed in 0..20 {
@@ -132,7 +132,8 @@ fn r6_sequences_wrap_to_zero() {
     });
 }
 
-/// As in Kafka, a producer that the partition has forgotten may begin with any sequence.
+/// A resent batch is deduplicated until its producer id expires. After that it is appended again, because, as in Kafka, an unknown
+/// producer may begin with any sequence number.
 #[test]
 fn t8_a_repeated_batch_is_recognized_until_its_producer_expires() {
     let settings =

@@ -1,4 +1,5 @@
-//! `headwater.failover.timeout.ms`, in virtual time. `--nocapture` prints the times.
+//! Tests failover from unresponsive brokers after `headwater.failover.timeout.ms`, in simulated time. Run with `--nocapture` to print the
+//! measured times.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

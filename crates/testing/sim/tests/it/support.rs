@@ -1,4 +1,4 @@
-//! A node and one client, for scripted tests.
+//! A test fixture with one simulated node and one client, for tests that follow fixed steps.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -19,7 +19,7 @@ use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 use headwater_sim::workload::topics::{NewTopic, create};
 use headwater_sim::workload::{Switch, Topic, moves};
 
-/// A node that is off, and a client.
+/// A test fixture with a simulation, one node that is not started yet, and a client.
 pub struct SingleNode {
     pub sim: Sim,
     pub server: Server,
@@ -75,7 +75,7 @@ impl SingleNode {
         panic!("the node does not start");
     }
 
-    /// Cuts the power and starts again.
+    /// Simulates a power loss on the node and then restarts it.
     pub async fn power_cycle(&self) {
         self.server.power_loss();
         self.start().await;

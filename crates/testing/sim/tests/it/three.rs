@@ -19,7 +19,7 @@ use headwater_sim::store::SimStore;
 
 pub const TOPIC: &str = "t";
 pub const POLL_INTERVAL: Duration = Duration::from_millis(5);
-/// Pause between two records of a partition.
+/// The test producer's pause between two records for the same partition.
 const BETWEEN: Duration = Duration::from_millis(20);
 /// The timeout for every wait, in milliseconds.
 const NEVER_MS: u64 = 60_000;
@@ -28,7 +28,7 @@ pub struct ThreeNodes {
     pub sim: Sim,
     pub nodes: Vec<Server>,
     pub clients: Runtime,
-    /// Used only by nodes with `remote.log.storage.system.enable`.
+    /// The simulated object store for tiered storage. Only nodes with `remote.log.storage.system.enable` use it.
     pub store: SimStore,
     /// Acknowledged records by partition.
     written: Rc<RefCell<[u64; 3]>>,

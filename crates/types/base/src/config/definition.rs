@@ -93,7 +93,7 @@ pub enum Check {
 pub enum Importance {
     /// Operators should review the setting first.
     High,
-    /// The setting is relevant for tuning.
+    /// Medium importance: the setting matters to operators mainly for tuning.
     Medium,
     /// The setting rarely needs changing.
     Low,
@@ -193,7 +193,7 @@ impl Definition {
     pub const fn between(self, least: f64, most: f64) -> Self {
         self.check(Check::Between(least, most))
     }
-    /// Requires a non-empty list of the given entries.
+    /// Restricts the setting's value to a non-empty list whose entries are all in `of`.
     #[must_use]
     pub const fn list_of(self, of: &'static [&'static str]) -> Self {
         self.check(Check::ListOf { of, may_be_empty: false })
@@ -215,7 +215,7 @@ impl Definition {
         self.importance = Importance::Low;
         self
     }
-    /// Settable for one broker while it runs.
+    /// Marks the setting as dynamically updatable for an individual broker.
     #[must_use]
     pub const fn per_broker(mut self) -> Self {
         self.scope = Scope::PerBroker;
@@ -227,19 +227,19 @@ impl Definition {
         self.scope = Scope::ClusterWide;
         self
     }
-    /// Settable on a topic.
+    /// Marks the setting as a topic-level setting.
     #[must_use]
     pub const fn topic(mut self) -> Self {
         self.scope = Scope::Topic;
         self
     }
-    /// Settable on a group.
+    /// Marks the setting as one that can be configured for an individual group.
     #[must_use]
     pub const fn group(mut self) -> Self {
         self.scope = Scope::Group;
         self
     }
-    /// Settable on a subscription to client metrics.
+    /// Marks the setting as belonging to client metrics subscriptions (KIP-714).
     #[must_use]
     pub const fn client_metrics(mut self) -> Self {
         self.scope = Scope::ClientMetrics;
@@ -286,7 +286,7 @@ impl Definition {
 
 /// Shorthand for a required setting without a default.
 pub const REQUIRED: Fallback = Fallback::Required;
-/// Shorthand for a null default.
+/// Shorthand for declaring a setting whose default value is null.
 pub const NULL: Fallback = Fallback::Null;
 /// Shorthand for a default given as text.
 pub const fn is(text: &'static str) -> Fallback {

@@ -27,7 +27,7 @@ fn is_host_character(c: char) -> bool {
     c.is_ascii_alphanumeric() || "-%._:".contains(c)
 }
 
-/// Splits `[scheme://][[]host[]]:port`.
+/// Parses `host:port`. A `scheme://` prefix is ignored, and the host may be in square brackets.
 ///
 /// # Errors
 /// `Err(false)` if the syntax is invalid, and `Err(true)` if only the port number is.

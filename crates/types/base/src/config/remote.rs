@@ -34,22 +34,22 @@ pub fn is_system_topic(name: &str) -> bool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MetadataTopicValues {
-    /// `num.partitions`; 50 by default.
+    /// The partition count of the remote log metadata topic (`num.partitions`); 50 by default.
     pub partitions: i32,
     /// `replication.factor`; that of the offsets topic by default.
     pub replication_factor: i16,
-    /// `min.isr`; 2 by default, or 1 with a single replica.
+    /// The minimum ISR size of the remote log metadata topic (`min.isr`); 2 by default, or 1 with a single replica.
     pub min_isr: i32,
-    /// `retention.ms`; unlimited by default.
+    /// The retention time of the remote log metadata topic (`retention.ms`); unlimited by default.
     pub retention_ms: i64,
 }
 
 /// A limit on the age and the size of log data. A negative value means no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// The age in milliseconds.
+    /// The limit on the age of log data, in milliseconds; a negative value means no limit.
     pub ms: i64,
-    /// The size in bytes.
+    /// The size limit in bytes; negative for no limit.
     pub bytes: i64,
 }
 
@@ -63,7 +63,7 @@ pub struct TopicTierValues {
     pub is_enabled: bool,
     /// `remote.log.copy.disable`.
     pub is_copy_disabled: bool,
-    /// `remote.log.delete.on.disable`.
+    /// Whether the topic's remote segments are deleted when its tiered storage is disabled (`remote.log.delete.on.disable`).
     pub deletes_on_disable: bool,
     /// `local.retention.ms` and `local.retention.bytes`, with −2 replaced by the total retention.
     pub local_retention: Limits,

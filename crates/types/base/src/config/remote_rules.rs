@@ -24,7 +24,7 @@ pub(super) fn check_tiered_topic(
         let (local, total) = (long("local.retention", unit), long("retention", unit));
         (unit, if local == -2 { total } else { local }, total)
     });
-    // Separate loops report the same first error as Kafka.
+    // Check both local retention limits before the copy lags, so that the first error reported is the same as Kafka's.
     for (unit, local, total) in retentions {
         check_local_retention("", unit, local, total)?;
     }

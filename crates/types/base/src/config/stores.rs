@@ -8,7 +8,7 @@ use super::value::ConfigError;
 /// A key store or a trust store.
 #[derive(Clone, PartialEq, Eq)]
 pub enum Store {
-    /// A file in PEM.
+    /// A key store or trust store that is read from a PEM file.
     PemFile {
         /// The path of the PEM file.
         path: String,
@@ -63,14 +63,14 @@ impl fmt::Debug for Store {
     }
 }
 
-/// Returns a setting's value, if it is set.
+/// A callback that looks up a setting by name and returns its value, if it is set.
 type Texts<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 fn refused<T>(why: &str) -> Result<T, ConfigError> {
     Err(ConfigError(why.to_owned()))
 }
 
-/// Whether a store is in PEM.
+/// Whether `ssl.keystore.type` or `ssl.truststore.type` (selected by `kind`) is PEM. Fails for types other than JKS, PKCS12 and PEM.
 fn is_pem(texts: Texts<'_>, kind: &str) -> Result<bool, ConfigError> {
     let key = format!("ssl.{kind}.type");
     let format = texts(&key).unwrap_or_default();

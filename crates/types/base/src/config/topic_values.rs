@@ -133,7 +133,7 @@ impl TopicConfigValues {
         let policies = it.list("cleanup.policy");
         let has = |policy: &str| policies.iter().any(|it| it == policy);
         Self {
-            // Validation cannot prevent a later change of `log.cleanup.policy` from reaching a tiered topic.
+            // Never compact a tiered topic: despite validation, it can inherit `compact` from a later `log.cleanup.policy` change.
             cleanup_compact: has("compact") && !it.boolean("remote.storage.enable"),
             cleanup_delete: has("delete"),
             compression_type: it.compression(),

@@ -1,4 +1,4 @@
-//! From text to dates and times. Letter case does not matter.
+//! Parses dates and times with Java `DateTimeFormatter` patterns, ignoring letter case.
 
 use super::zone::{ABBREVIATIONS, read_offset};
 use super::{DateTimeFormatter, Item, Result, Zone, ZoneRules, in_range, out_of_range, styled};

@@ -22,7 +22,7 @@ pub struct Entry {
     pub recode: fn(&[u8], i16) -> Result<Recoded, DecodeError>,
     /// Encodes the message's default value.
     pub default: fn(i16) -> Result<Vec<u8>, EncodeError>,
-    /// True when both byte strings are the same message.
+    /// Checks whether two encodings decode to equal messages in the given version.
     pub same: fn(&[u8], &[u8], i16) -> bool,
 }
 
@@ -47,7 +47,7 @@ fn recode<M: Message>(bytes: &[u8], version: i16) -> Result<Recoded, DecodeError
     let mut r = Reader::new(bytes);
     let message = M::decode_message(&mut r, version)?;
     let mut w = Writer::new();
-    // A decoded message can always be encoded in the same version, unless replacement characters have made a string too long.
+    // Re-encoding must succeed, unless replacing invalid UTF-8 during decoding has made a string too long.
     match message.encode_message(&mut w, version) {
         Ok(()) => Ok(Recoded { bytes: w.into_bytes(), remaining: r.remaining() }),
         Err(EncodeError::StringTooLong) => Ok(Recoded { bytes: Vec::new(), remaining: r.remaining() }),

@@ -1,4 +1,5 @@
-//! Seeded hostile bytes for every message and version: no panic, little memory, little time.
+//! Decodes randomly corrupted encodings of every message and version, and checks that decoding never panics and stays within memory and
+//! time limits.
 
 use std::time::{Duration, Instant};
 

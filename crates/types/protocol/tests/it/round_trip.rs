@@ -1,4 +1,4 @@
-//! What is decoded is encoded again to the same bytes.
+//! Tests that decoding a protocol message and encoding it again gives the same bytes.
 
 use headwater_protocol::EncodeError;
 

@@ -1,4 +1,4 @@
-//! The committed specification, read for the tests.
+//! Loads the Kafka message definitions from the crate's `spec` directory, for the protocol tests.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -42,7 +42,7 @@ pub fn for_every_version(mut check: impl FnMut(&Entry, &Message, i16)) {
 #[test]
 fn every_message_is_generated() {
     let messages = messages();
-    // The entries of `messages_4_4` come last, and replace those of the same name.
+    // Index the messages by name. The `messages_4_4` definitions come last, so they replace older ones with the same name.
     let complete: BTreeMap<&str, &Entry> = registry::ALL.iter().map(|entry| (entry.name, entry)).collect();
     assert_eq!(messages.len(), complete.len());
     for entry in complete.values() {

@@ -64,7 +64,7 @@ pub(super) struct Stream<'a> {
     max_block: usize,
     finished: bool,
     block: &'a mut Vec<u8>,
-    /// The range of `block` that has not been returned yet.
+    /// `start..end` is the part of the decompressed block that the reader has not consumed yet.
     start: usize,
     end: usize,
 }

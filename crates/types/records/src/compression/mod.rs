@@ -25,7 +25,7 @@ pub struct Compression {
 }
 
 impl Compression {
-    /// `codec` at its default level.
+    /// Creates compression settings that use `codec` at its default compression level.
     #[must_use]
     pub fn of(codec: Codec) -> Compression {
         Compression { codec, level: None }
@@ -170,7 +170,7 @@ impl Window<'_> {
         &self.buffer[self.start..self.end]
     }
 
-    /// Drops the first `count` of [`Window::bytes`].
+    /// Marks the first `count` bytes of [`Window::bytes`] as read and removes them from the window.
     pub(crate) fn consume(&mut self, count: usize) {
         debug_assert!(count <= self.end - self.start, "only what is there can be consumed");
         self.start += count;

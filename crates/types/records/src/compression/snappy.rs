@@ -5,7 +5,7 @@ const MAGIC: [u8; 8] = *b"\x82SNAPPY\0";
 const HEADER: [u8; 16] = *b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
 /// Bytes of input in a block, the Java library's default.
 const BLOCK: usize = 32 << 10;
-/// The largest factor by which raw snappy can grow: a three-byte copy gives 64 bytes.
+/// The maximum ratio of decompressed to compressed size in raw Snappy, where a three-byte copy instruction can produce 64 bytes.
 const MAX_FACTOR: usize = 22;
 
 pub(super) fn compress(bytes: &[u8], out: &mut Vec<u8>) {

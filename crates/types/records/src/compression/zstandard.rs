@@ -1,4 +1,4 @@
-//! Zstandard frames, one after the other.
+//! Zstandard compression, and streaming decompression of one or more concatenated frames.
 
 use zstd::zstd_safe::{
     CCtx, CParameter, DCtx, DParameter, InBuffer, OutBuffer, ResetDirective, compress_bound,

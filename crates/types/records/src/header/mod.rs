@@ -174,7 +174,7 @@ pub enum BatchError {
         /// The number of available bytes.
         available: usize,
     },
-    /// `batch_length` is smaller than a header.
+    /// The batch's length field is too small to cover a batch header.
     #[error("batch length {0} is smaller than a batch header")]
     Length(i32),
     /// The magic byte is not 0, 1 or 2.

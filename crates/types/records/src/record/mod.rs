@@ -155,7 +155,7 @@ impl<'a> Cursor<'a> {
     }
 }
 
-/// The record at the start of `bytes` and how many of them it takes.
+/// Parses the record at the start of `bytes`, and returns its fields and its encoded size.
 #[inline(always)]
 pub(crate) fn parse(bytes: &[u8]) -> Result<(Fields<'_>, usize), RecordParseError> {
     let (length, start) = match get_i32(bytes) {

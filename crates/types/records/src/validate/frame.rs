@@ -6,7 +6,7 @@ use super::{Refusal, Rules};
 use crate::batch::{BatchError, BatchView};
 use crate::header::{Attributes, BatchHeader, Codec, LOG_OVERHEAD, at};
 
-/// The smallest record of the oldest format; less than that cannot be any batch.
+/// The minimum valid value of a batch's length field: the size of the smallest message in the oldest format (magic 0).
 const MIN_BATCH_LENGTH: i32 = 14;
 
 fn invalid(message: String) -> Refusal {

@@ -71,7 +71,7 @@ pub fn decompressed_limit(max_message_bytes: i32) -> usize {
 pub struct Validated {
     /// The header to store, with the corrected max timestamp. The log still sets the base offset and the leader epoch.
     pub header: BatchHeader,
-    /// Bytes of the batch; what followed it in the request is to be left out.
+    /// The size of the validated batch in bytes. Any bytes after the batch in the request must not be appended.
     pub size: usize,
     /// The offset delta that the time index stores for the largest timestamp, which is that of the last record; −1 if no record has a
     /// timestamp.
@@ -194,7 +194,8 @@ fn restamp(header: &BatchHeader, records: &[u8]) -> Vec<u8> {
 }
 
 impl Validated {
-    /// The validated batch; `request` is what was validated.
+    /// Returns a view of the validated batch, or of its rewritten copy if validation made one. `request` must be the buffer that was
+    /// validated.
     #[must_use]
     pub fn view<'b>(&'b self, request: &'b [u8]) -> BatchView<'b> {
         BatchView::parse(self.replacement.as_deref().unwrap_or(request)).expect("was validated")

@@ -25,7 +25,7 @@ impl fmt::Display for RecordError {
     }
 }
 
-/// A refused batch.
+/// Why a produced batch failed validation: the error code, a message, and any errors of individual records.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Refusal {

@@ -24,7 +24,7 @@ pub enum Reference {
     Same,
     /// Apache Kafka returns the same error code, but with a different message, which clients never see.
     SameCode,
-    /// Apache Kafka returns a different result, which starts with this text.
+    /// Apache Kafka handles the test request differently from Headwater. Holds the start of Kafka's expected result.
     Differs(&'static str),
 }
 
@@ -273,7 +273,7 @@ fn edit(mut bytes: Vec<u8>, at: usize, value: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// A batch that claims `count` records and holds `payload` as it is.
+/// Builds a test batch whose header declares `count` records and whose body is the unmodified `payload`.
 fn raw(codec_id: u8, count: i32, payload: &[u8]) -> Vec<u8> {
     let mut bytes = sample(Codec::None);
     bytes.truncate(61);

@@ -1,4 +1,4 @@
-//! Batches for exact copies: what a writer builds, and what a broker accepts.
+//! Tests of building record batches that are exact copies of existing ones, and of the broker's validation of such batches.
 
 use headwater_base::{ErrorCode, Offset, PartitionIndex, TopicPartition};
 use headwater_records::copy::{CopyBuffer, MAX_APPEND_OFFSETS};

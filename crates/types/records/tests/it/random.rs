@@ -1,4 +1,4 @@
-//! Seeded randomness.
+//! A seeded random generator for reproducible test data.
 
 pub struct Random(u64);
 

@@ -79,7 +79,7 @@ pub(super) fn problems(file: &Path, validation: &ValidationResult) -> String {
     lines.concat()
 }
 
-/// The messages of a connector or task, the most urgent first.
+/// The status lines to print for a connector or task: its failure causes, then the errors being retried, its progress and its warnings.
 fn notes(run: &RunStatus) -> Vec<String> {
     let retrying = run.details.retrying.iter().map(|cause| format!("retrying: {cause}"));
     let progress = run.details.progress.clone().map(|RunProgress { description, done, total }| match total {

@@ -8,7 +8,8 @@ use crate::failure::Failure;
 pub struct Decoder {
     /// The schema registry client; `None` after a registry failure.
     registry: Option<RegistryClient>,
-    /// Whether a schema registry error fails the command instead of causing a warning. Set by `--decode`.
+    /// Whether a schema registry error fails the command instead of causing a warning. True with `--decode`, and always for the filter's
+    /// decoder.
     is_required: bool,
     has_warned: bool,
     options: JsonOptions,

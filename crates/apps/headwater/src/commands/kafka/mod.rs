@@ -13,7 +13,7 @@ mod storage;
 use headwater_serdes::SchemaType;
 use headwater_tools::{TOOLS, Tool};
 
-/// The tools of this crate, by name.
+/// The Kafka-compatible command-line tools that this crate implements itself, in order of name.
 const OWN: &[Tool] = &[
     Tool {
         name: "connect-distributed",

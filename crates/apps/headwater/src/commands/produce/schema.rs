@@ -1,4 +1,4 @@
-//! `produce --schema` and `--input-format`: the options of the importer, with their schemas.
+//! `produce --schema` and `--input-format`: converts these arguments to record import options, and resolves the schemas that they name.
 
 use std::path::Path;
 use std::sync::mpsc;

@@ -71,12 +71,13 @@ const ROLES: &[Role] = &[
     },
 ];
 
-/// The roles, for the manual.
+/// Returns each service role's selectors, default port and health check path as JSON, from which the manual is generated.
 pub fn definitions() -> Value {
     ROLES.iter().map(|role| json!({"selectors": role.selectors, "port": role.default_port, "health_path": role.health_path})).collect()
 }
 
-/// The variable that identifies a configuration for Debezium's image. `BOOTSTRAP_SERVERS` cannot, because any client has it.
+/// The environment variable that shows that the configuration was written for Debezium's container image. `BOOTSTRAP_SERVERS` is too
+/// common to show that.
 const DEBEZIUM_SELECTOR: &str = "CONFIG_STORAGE_TOPIC";
 /// The worker settings that Debezium's image takes without a prefix: variable, setting and default.
 const DEBEZIUM_SETTINGS: &[(&str, &str, Option<&str>)] = &[

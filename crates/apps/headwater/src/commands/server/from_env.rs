@@ -59,7 +59,7 @@ pub struct FromEnv {
     pub cluster_id: String,
 }
 
-/// The environment. A variable that is not UTF-8 cannot be a setting.
+/// Returns the process's environment variables, skipping those that are not valid UTF-8, which cannot be settings.
 pub fn variables() -> Texts {
     std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
@@ -187,7 +187,7 @@ fn alone(texts: &mut Texts) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The names in a list of listeners, or in a map of their protocols.
+/// Extracts the listener names from a `listeners` or `listener.security.protocol.map` value.
 fn names(listeners: &str) -> impl Iterator<Item = &str> {
     listeners.split(',').filter_map(|listener| listener.trim().split(':').next())
 }

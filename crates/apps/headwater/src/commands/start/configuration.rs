@@ -64,7 +64,7 @@ pub fn configuration(
         secure::add_super_users(&mut texts);
         let services = Plan::of_node(&texts)?;
         state::protect(&services.settings, &mut texts);
-        // Also without tiered storage, because brokers would trust the topic's records once it is enabled.
+        // Protect the remote log metadata topic even without tiered storage: brokers would trust its records once that is enabled.
         state::add_names(&mut texts, "headwater.acl.protected.topics", METADATA_TOPIC);
         protected_names::add_stored(&directory, &mut texts)?;
         secure::accept_sign_on(&services, &mut texts);

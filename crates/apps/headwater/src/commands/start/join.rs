@@ -54,7 +54,7 @@ pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Resul
             enter(&mut member, &view);
             member.save(folder)
         }
-        // Start anyway: after a full cluster restart, the other nodes may be waiting for this one.
+        // Start even if the cluster does not respond: after a full restart, the other nodes may be waiting for this one.
         Err(_) if member.controller_port.is_some() => Ok(()),
         Err(failure) => Err(failure),
     }
@@ -93,7 +93,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
         member.node_id = claim_id(&session, &view).await?;
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         member.save(folder)?;
-        // A location from the command line is stored once the node has started with it.
+        // Store the tiered storage location, unless it is from the command line: that is stored once the node has started with it.
         tiered::store(folder, location.as_deref().filter(|_| requested.is_none()))?;
         first_format::with_voters(
             &config,

@@ -56,7 +56,8 @@ impl Member {
         })
     }
 
-    /// Stores the addresses. A standalone node, which has no controller port, stores nothing.
+    /// Writes the node's listen address, controller port and controller addresses to a file in its directory. A standalone node, which
+    /// has no controller port, writes nothing.
     pub fn save(&self, folder: &Path) -> Result<(), Failure> {
         let Some(port) = self.controller_port else { return Ok(()) };
         let (listen, port) = (self.listen.to_string(), port.to_string());
@@ -79,7 +80,7 @@ impl Member {
         self.shared_services.clone().unwrap_or_else(|| services::directory_beside(directory))
     }
 
-    /// The node's configuration.
+    /// Builds the server properties for this cluster member, with its data in `directory`.
     pub fn properties(&self, directory: &str) -> BTreeMap<String, String> {
         let mut texts = start_properties(&self.listen.to_string(), directory);
         let mut set = |key: &str, value| texts.insert(key.to_owned(), value);

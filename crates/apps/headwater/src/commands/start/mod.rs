@@ -113,7 +113,7 @@ pub fn run_beside(arguments: &StartArguments, companion: &ChildCommand) -> Resul
     run_in(folder.path(), Some(&folder), Purpose::Run(companion), arguments)
 }
 
-/// An ephemeral node with the demo's applications.
+/// Runs a node in a temporary directory, together with the demo's applications.
 pub fn run_demo(arguments: &StartArguments, applications: &PostStartTask) -> Result<ExitCode, Failure> {
     let folder = Ephemeral::at(ephemeral::new_path()?)?;
     run_in(folder.path(), Some(&folder), Purpose::Demo(applications), arguments)
@@ -170,7 +170,7 @@ fn run_in(
         Purpose::Run(companion) => ("run", Some(companion), None),
         Purpose::Demo(applications) => ("demo", None, Some(applications)),
     };
-    // `config` already protects the names. They must be stored before a service writes under them, but not by a start that fails.
+    // Store the protected resource names just before the node is ready: before any service writes, but not on a failed start.
     let is_secured = secured.is_some();
     let store_options: &dyn Fn() -> Result<(), Failure> = &|| {
         tiered::store(directory, arguments.tiered_storage.as_deref())?;

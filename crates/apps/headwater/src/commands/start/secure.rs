@@ -281,7 +281,8 @@ pub fn new_cluster_settings(config: &NodeConfig) -> Option<(String, String)> {
     (!config.is_set(STRICT_SUBJECTS)).then(|| (STRICT_SUBJECTS.to_owned(), "true".to_owned()))
 }
 
-/// Configures services in front of the secured node that has this client file.
+/// Configures the services to connect to a secured node, using the password in its client properties file `client_file`. Enables the
+/// audit log by default.
 pub fn secured_services(client_file: &Path, plan: &mut Plan) -> Result<(), Failure> {
     let folder = client_file.parent().unwrap_or(client_file).to_owned();
     Secured { folder, password: password_in(client_file)? }.configure_services(plan);

@@ -41,7 +41,7 @@ use crate::{address, data_directory};
 /// The interval between checks for nodes that have exited.
 const WATCH: Duration = Duration::from_millis(200);
 
-/// Runs the nodes until a signal, or until the end of `companion`.
+/// Runs a local cluster of `count` nodes until a shutdown signal arrives or the `companion` command exits.
 pub fn run(
     count: u16,
     arguments: &StartArguments,
@@ -136,7 +136,7 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Prepar
     let services = services::plan(&members[0], arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
-        // The first node lacks the names of a start in which only the others became ready.
+        // Copy the other nodes' protected resource names to the first node, which misses those of a start that it did not complete.
         directories[1..]
             .iter()
             .try_for_each(|directory| super::protected_names::copy(directory, &directories[0]))?;

@@ -55,7 +55,7 @@ pub struct Health {
 }
 
 impl Health {
-    /// Whether the exit code is 0.
+    /// Whether no problem was found and all nodes respond, in which case `headwater status` exits with code 0.
     pub fn is_healthy(&self) -> bool {
         !self.has_problem() && self.silent_nodes().is_empty()
     }

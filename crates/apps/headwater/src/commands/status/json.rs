@@ -26,7 +26,7 @@ pub fn text(health: &Health) -> String {
     out.text()
 }
 
-/// Lines of a JSON object.
+/// A JSON object that is being built, as lines of output.
 #[derive(Default)]
 pub struct Object {
     lines: Vec<String>,

@@ -43,7 +43,7 @@ pub fn look(bootstrap: &str, given: &Properties, timeout: Duration) -> Result<He
     Ok(health)
 }
 
-/// Counts dead brokers as down before they are fenced.
+/// Probes the brokers and marks unreachable ones as down, so that the status shows a failure before the controller has fenced them.
 fn probe_brokers(health: &mut Health, timeout: Duration) {
     let view = &mut health.nodes.view;
     let down = probe::unreachable(&probe::unconfirmed_brokers(view), timeout);

@@ -3,7 +3,7 @@
 //! Without an address, the user's node is found by its run file. Its metrics are scraped twice to get current rates. With
 //! `--bootstrap-server` alone, the node or any Kafka broker is queried through the Kafka protocol, which provides less data.
 //!
-//! [`rows`] defines the content of the screen, the JSON object and the findings.
+//! The [`rows`] module defines each section of the status: its terminal output, its JSON fields and the problems that it reports.
 //!
 //! The exit code is 0 for a healthy node, 1 for one that needs attention, 2 if there is no response. A silent node needs attention.
 //! Hidden topics and unchecked replicas make the state unknown, but do not change the exit code. The problems that

@@ -3,17 +3,17 @@
 /// A text style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
-    /// A heading.
+    /// The terminal style for section headings in `headwater status`: bold cyan.
     Title,
     /// Secondary information.
     Faint,
-    /// Important information.
+    /// Bold text, for important information.
     Strong,
     /// A healthy state.
     Good,
     /// A state that may need attention.
     Warning,
-    /// A problem.
+    /// Bold red, for text that reports a problem.
     Bad,
 }
 
@@ -28,7 +28,7 @@ impl Paint {
         Self { colours }
     }
 
-    /// The text in a style.
+    /// Wraps `text` in the ANSI escape codes for `style`, if colours are enabled.
     pub fn text(self, style: Style, text: impl std::fmt::Display) -> String {
         if !self.colours {
             return text.to_string();

@@ -7,7 +7,7 @@ pub fn rate(value: f64) -> String {
     if value > 0.0 && value < 10.0 { format!("{value:.1}") } else { number(value) }
 }
 
-/// Milliseconds with three digits.
+/// Formats a duration in milliseconds with two decimals below 10, one decimal below 100, and none from 100 on.
 pub fn millis(value: f64) -> String {
     match value {
         value if value < 10.0 => format!("{value:.2}"),

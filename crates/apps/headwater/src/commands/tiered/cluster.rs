@@ -18,7 +18,7 @@ use crate::remote::admin::{READ_ALL, about_topic};
 
 pub struct Cluster<'a> {
     pub runtime: &'a Runtime,
-    /// The only topic to look at.
+    /// Restricts the command to this topic; `None` selects all topics.
     pub topic: Option<&'a str>,
     pub metadata: RemoteMetadata<'a>,
     /// The existing topics, ordered by name.
@@ -39,8 +39,9 @@ impl<'a> Cluster<'a> {
         Self { runtime, topic, metadata, topics: Vec::new(), admin, log_starts, local_starts }
     }
 
-    /// A copy is recorded before the local start offset advances, and a deletion after the log start offset has advanced. So metadata
-    /// that is read between those two offsets has all segments between them.
+    /// Reads the local start offsets, then the remote log metadata, then the log start offsets. Brokers record a copy before the local
+    /// start offset advances, and a deletion after the log start offset has advanced, so in this order the metadata has all segments
+    /// between the two offsets.
     pub fn refresh(&mut self) -> LocalBoxFuture<'_, Result<(), Failure>> {
         Box::pin(async move {
             self.local_starts = self.read_offsets(OffsetSpec::EarliestLocal).await?;
@@ -54,7 +55,7 @@ impl<'a> Cluster<'a> {
     async fn read_offsets(&mut self, spec: OffsetSpec) -> Result<BTreeMap<TopicPartition, i64>, Failure> {
         let mut names = BTreeSet::new();
         names.extend(self.admin.list_topics(false).await?.into_iter().map(|it| it.name));
-        // The listing omits the topics that the user may not describe, which must not be taken for deleted ones.
+        // Add the topics that have remote segments: the listing omits unauthorized topics, which must not be treated as deleted.
         names.extend(self.partitions().map(|(first, _)| first.topic.clone()));
         let names: Vec<_> =
             names.into_iter().filter(|name| self.selects(name) && !is_system_topic(name)).collect();
@@ -78,7 +79,7 @@ impl<'a> Cluster<'a> {
         self.topic.is_none_or(|selected| selected == topic)
     }
 
-    /// The first segment and all segments of each partition that has any.
+    /// For each partition of the selected topics that has remote segments, yields its first remote segment and the set of all of them.
     pub fn partitions(&self) -> impl Iterator<Item = (&Arc<RemoteSegment>, &Arc<PartitionSegments>)> {
         let all = self
             .metadata
@@ -88,7 +89,8 @@ impl<'a> Cluster<'a> {
         all.filter(|(first, _)| self.selects(&first.topic))
     }
 
-    /// The partitions of deleted topics that no broker will delete the segments of.
+    /// The partitions with orphaned remote segments: their topic is gone but they are not marked as deleted, so no broker will remove the
+    /// segments.
     pub fn abandoned(&self) -> impl Iterator<Item = (&Arc<RemoteSegment>, &Arc<PartitionSegments>)> {
         self.partitions().filter(|(first, segments)| !segments.is_deleted && !self.has_topic_of(first))
     }
@@ -100,12 +102,14 @@ impl<'a> Cluster<'a> {
             .is_ok_and(|at| self.topics[at].id == topic_id)
     }
 
-    /// The offsets from the log start to the leader's local log; `None` without a leader.
+    /// The partition's offsets that exist only in remote storage: from the log start offset to the leader's first local offset. `None`
+    /// without a leader.
     pub fn remote_only(&self, name: &TopicPartition) -> Option<Range<i64>> {
         Some(*self.log_starts.get(name)?..*self.local_starts.get(name)?)
     }
 
-    /// Removes the objects of all segments in the metadata from a listing.
+    /// Removes from an object store listing every object whose segment is in the remote log metadata, so that only unreferenced objects
+    /// remain.
     pub fn remove_known(&self, listing: &mut BTreeMap<String, u64>) {
         for (segment, _) in self.partitions().flat_map(|(_, segments)| segments.iter()) {
             for kind in ObjectKind::ALL {

@@ -18,7 +18,7 @@ use crate::failure::Failure;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 const WINDOW_BYTES: u64 = 8 << 20;
 
-/// The size of each object.
+/// An object store listing: the size in bytes of each object, by object key.
 pub type Listing = BTreeMap<String, u64>;
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -55,7 +55,8 @@ pub struct Objects {
 }
 
 impl Objects {
-    /// The objects of segments. Other objects, such as those of a cluster with a longer prefix, are omitted.
+    /// Lists the keys and sizes of remote segments' objects, for one topic or all. Other objects in the store, such as those of a cluster
+    /// with a longer key prefix, are omitted.
     pub async fn list(&self, topic: Option<&str>) -> Result<Listing, Failure> {
         let listed = self.store.list(topic.unwrap_or_default()).await;
         let mut listing = Listing::new();

@@ -11,7 +11,7 @@ use super::cluster::{Cluster, partition_name};
 use super::objects::{Listing, Objects, Problem};
 use crate::failure::Failure;
 
-/// The broker id in the records that a command writes.
+/// The broker id in remote log metadata records that the command-line tool writes, because no broker wrote them.
 const NO_BROKER: NodeId = NodeId(-1);
 
 pub async fn sweep(
@@ -55,7 +55,7 @@ pub async fn rebuild(
     execute: bool,
     observer: &mut dyn Observer,
 ) -> Result<Value, Failure> {
-    // The metadata is read second, so that it has every listed segment that a broker is still copying.
+    // List the store's objects before refreshing the metadata, so that it includes every listed segment still being copied.
     let mut unknown = objects.list(cluster.topic).await?;
     cluster.refresh().await?;
     cluster.remove_known(&mut unknown);

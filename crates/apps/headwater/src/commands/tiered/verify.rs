@@ -1,4 +1,5 @@
-//! `headwater tiered verify`. Brokers copy and delete meanwhile, so a difference counts only if a second reading confirms it.
+//! `headwater tiered verify`: checks remote segments and their metadata. Brokers keep uploading and deleting segments, so a discrepancy
+//! is reported only if a second check confirms it.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -55,7 +56,7 @@ pub async fn run(
     let mut unknown = Rc::unwrap_or_clone(listing);
     cluster.remove_known(&mut unknown);
     if !unknown.is_empty() {
-        // The metadata forgets a segment only after its objects were deleted.
+        // List the objects again before reporting them: a segment deleted meanwhile loses its objects before its metadata.
         for key in objects.list(cluster.topic).await?.keys().filter(|key| unknown.contains_key(*key)) {
             problems.push(Problem::new("unknown_object", key, &"the object has no metadata"));
         }

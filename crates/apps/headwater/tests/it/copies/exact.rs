@@ -73,7 +73,7 @@ fn a_restore_keeps_offsets_and_codecs_and_the_origins_positions_are_valid() {
     target.assert_has_gaps();
     assert_eq!(target.codecs("orders"), [Codec::Gzip, Codec::None]);
 
-    // A backup of a restored topic still records the original source topic.
+    // Back up and restore the restored topic, and check that it still records the original topic as its origin.
     target.fill("orders", 14..20);
     target.ok("backup again");
     target.ok("topics delete orders");

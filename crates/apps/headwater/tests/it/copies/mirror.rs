@@ -12,7 +12,7 @@ use crate::membership::{User, says};
 const MIRROR: &str = "mirror --from HOST:9092 --to HOST:9093";
 const UNTIL_READY: &str = "mirror --from HOST:9092 --to HOST:9093 --until-ready";
 
-/// A mirror in the background.
+/// A `headwater mirror` child process that runs in the background during a test.
 struct Running(Child);
 
 impl Drop for Running {

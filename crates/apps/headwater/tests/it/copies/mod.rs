@@ -57,7 +57,7 @@ impl<'a> Node<'a> {
         Self { user, port }
     }
 
-    /// A source at port 9092 with these settings, and a target at port 9093.
+    /// Starts two test nodes: the source cluster on port 9092 with `settings`, and the target cluster on port 9093.
     fn pair(user: &'a User, settings: &[&str]) -> (Self, Self) {
         (Self::start(user, 9092, settings), Self::start(user, 9093, &[]))
     }
@@ -156,7 +156,7 @@ impl<'a> Node<'a> {
         self.values_from(topic, 0)
     }
 
-    /// The committed values; that of a tombstone is `null`.
+    /// Consumes the topic from `offset` to its end with `read_committed`, and returns the values as text. A tombstone gives `null`.
     fn values_from(self, topic: &str, offset: i64) -> Vec<String> {
         self.client(async |runtime, admin| {
             let name = partition(topic);

@@ -1,4 +1,4 @@
-//! `mirror --exact` and its switch-over.
+//! Tests offset-preserving mirroring (`mirror --exact`) and the final switch-over to the target cluster.
 
 use headwater_client::Record;
 use headwater_testkit::wait_until;

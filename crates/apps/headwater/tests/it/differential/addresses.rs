@@ -31,7 +31,7 @@ fn warm_up(target: &mut Target) {
     }
 }
 
-/// One batch of a transaction for each of the topics.
+/// Builds a Produce request with one transactional batch for partition 0 of each topic.
 fn of_transaction(target: &Target, version: i16, id: Option<&str>, topics: &[&str]) -> ProduceRequest {
     let options = BatchOptions {
         transactional: true,

@@ -120,7 +120,7 @@ fn headers(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
 
 fn records(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
     let good = || batch(T0, &["one", "two"]);
-    // The first record: length, attributes, timestamp delta, offset delta, key length, key…
+    // Corrupt one byte of the first record. Positions 0 to 4: length, attributes, timestamp delta, offset delta, key length.
     for (what, at, byte) in [
         ("a record's length too high", 0, 0x7e),
         ("a record's length too low", 0, 0x04),
@@ -210,7 +210,7 @@ fn now() -> i64 {
     *NOW.get_or_init(now_ms)
 }
 
-/// Timestamps that are validated against the broker's clock.
+/// Produces batches with past, future and missing timestamps, which the broker validates against its clock.
 fn timestamps(target: &mut Target) {
     let hour = 3_600_000;
     let now = now();

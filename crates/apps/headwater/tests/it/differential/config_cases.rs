@@ -1,6 +1,6 @@
 //! Test cases for the config APIs. `configs.rs` explains the notation; `~` in a value is a space.
 
-/// Changes sent with `validate_only`. Most are rejected.
+/// The configuration changes that the test sends with `validate_only`. Most of them are invalid and must be rejected.
 pub const REFUSED: &[&str] = &[
     // Cases that test the validation of topic setting names and values.
     "topic:configured",
@@ -98,7 +98,7 @@ pub const REFUSED: &[&str] = &[
     "broker: listener.name.plaintext.num.partitions=4",
     "broker:1 listener.name.plaintext.num.partitions=4",
     "broker: listener.name.plaintext.max.connections=x",
-    // Brokers: values.
+    // Cases that test the validation of broker setting values.
     "broker:1 log.retention.ms=1000",
     "broker:1 log.retention.ms=x",
     "broker:1 log.retention.ms=0",
@@ -182,7 +182,7 @@ pub const REFUSED: &[&str] = &[
     // Dynamic broker configuration changes that Headwater does not support.
     "broker:1 listener.name.plaintext.ssl.keystore.location=3",
     "broker: listener.name.plaintext.max.connections=3",
-    // Broker loggers.
+    // Valid and invalid changes to the levels of broker loggers.
     "loggers:1 root=INFO",
     "loggers:1 root=info",
     "loggers:1 root=OFF",
@@ -236,7 +236,7 @@ pub const REFUSED: &[&str] = &[
     "group:g nope=x",
     "group:g consumer.session.timeout.ms+=50000",
     "group: consumer.session.timeout.ms=50000",
-    // Several resources in one request.
+    // Cases that alter several config resources in one request.
     "topic:configured retention.ms?9=1; topic:nowhere retention.ms=1; metrics:m interval.ms=1000",
     "topic:configured retention.ms?9=1; broker:1 log.retention.ms=1",
     "topic:configured retention.ms=1; topic:nowhere retention.ms=1; broker:1 x=1; 0:x",

@@ -14,7 +14,7 @@ use super::config_cases::{LEGACY, REFUSED, STEPS};
 use super::state::{creatable, versions};
 use super::target::{MAX_POLLS, Target, body};
 
-/// A topic that nothing else touches.
+/// The topic for the configuration requests. No other part of the test uses it.
 const TOPIC: &str = "configured";
 
 pub fn chapter(target: &mut Target) {
@@ -104,7 +104,8 @@ fn filters(target: &mut Target) {
     }
 }
 
-/// Words of a case: `key=value`, `key+=value`, `key-=value`, `key?9=value` for operation 9, `-key`, `key=null`.
+/// Parses one IncrementalAlterConfigs operation of a test case: `key=value` (set), `key+=value` (append), `key-=value` (subtract), `-key`
+/// (delete), `key=null` (null value), or `key?9=value` (operation code 9).
 fn operation(word: &str) -> incremental::AlterableConfig {
     if let Some(name) = word.strip_prefix('-') {
         return incremental::AlterableConfig { name: name.to_owned(), config_operation: 1, value: None };

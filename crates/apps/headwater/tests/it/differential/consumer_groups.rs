@@ -31,7 +31,7 @@ pub fn joining(group: &str, member: &str, topics: &[&str]) -> Request {
     }
 }
 
-/// A heartbeat without changes.
+/// Builds a ConsumerGroupHeartbeat request that only keeps the member alive and reports no changes.
 pub fn alive(group: &str, member: &str, member_epoch: i32) -> Request {
     Request {
         group_id: group.to_owned(),
@@ -135,7 +135,7 @@ fn refused(target: &mut Target) {
             let mut request =
                 joining(&format!("refused-{}-{version}", what.replace([' ', ','], "-")), "m", &["plain"]);
             change(&mut request);
-            // In version 0 the coordinator generates a missing member id.
+            // Skip these cases in version 0, where the coordinator generates a missing member id instead of rejecting the request.
             if version == 0 && matches!(what, "no member id" | "a blank member id") {
                 continue;
             }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use headwater_broker::api::ROWS;
 use headwater_protocol::ApiKey;
 
-/// APIs that are compared elsewhere, and where.
+/// The APIs that the main request corpus omits, each with the test that compares it with Kafka instead.
 const ELSEWHERE: &[(ApiKey, &str)] = &[
     (ApiKey::OffsetCommit, "groups"),
     (ApiKey::OffsetFetch, "groups"),

@@ -1,4 +1,4 @@
-//! Compares two runs, allowing for the listed intentional differences.
+//! Compares Headwater's responses with Apache Kafka's, allowing the intentional differences listed in `differences.txt`.
 //!
 //! `differences.txt` has `# reason` lines, each followed by `PAIR | FIELD | REFERENCE | OURS` lines. `*` matches any text, and `-`
 //! means an absent field.

@@ -1,4 +1,4 @@
-//! Fetch without sessions.
+//! Compares Kafka's and Headwater's responses to Fetch requests that use no fetch session.
 
 use headwater_base::Uuid;
 use headwater_protocol::ApiKey;

@@ -64,7 +64,7 @@ impl Level {
     }
 }
 
-/// The field's name, if the line begins with one.
+/// Splits a `name: value` line into the field name and the rest. The name is `None` if the line does not begin with one.
 fn split_name(line: &str) -> (Option<&str>, &str) {
     match line.split_once(": ") {
         Some((name, rest))

@@ -80,7 +80,8 @@ fn empty_groups(target: &mut Target) {
     show(target, "a group turned back", "turn");
 }
 
-/// Creates a classic member with an assignment, and returns its id. [`super::groups`] compares these responses.
+/// Joins and syncs a classic-protocol group member, and returns its member id. The comparison of JoinGroup responses with Kafka's is left
+/// to [`super::groups`].
 fn classic_member(target: &mut Target, group: &str) -> String {
     let asked: JoinGroupResponse = target.call(ApiKey::JoinGroup, 9, &join(group, ""));
     let member = asked.member_id;
@@ -91,7 +92,7 @@ fn classic_member(target: &mut Target, group: &str) -> String {
     member
 }
 
-/// A consumer protocol member joins a classic member's group, and leaves again.
+/// Tests group upgrade and downgrade: a member that uses the consumer protocol joins a classic group, and then leaves it.
 fn up_and_down(target: &mut Target) {
     let member = classic_member(target, "mixed");
     let epoch =

@@ -157,7 +157,8 @@ pub fn without_members(target: &mut Target) {
     ask_fetches(target, "what is left", "simple");
 }
 
-/// Offset requests with the epoch of a consumer protocol member.
+/// Sends OffsetCommit and OffsetFetch test requests to a KIP-848 consumer group, with current, stale and future member epochs and with
+/// unknown member ids.
 pub fn of_consumer(target: &mut Target, group: &str, member: &str, epoch: i32) {
     ask_commits(target, "a consumer's epoch", group, epoch, member, &[KNOWN, UNKNOWN]);
     ask_commits(target, "an older epoch", group, epoch - 1, member, &[KNOWN]);

@@ -1,4 +1,4 @@
-//! Classic groups and committed offsets. This chapter runs after the internal topics have been created.
+//! Compares the classic group and offset APIs with Apache Kafka's. These cases run after the internal topics have been created.
 
 use std::time::Duration;
 

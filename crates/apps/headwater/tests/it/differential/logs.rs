@@ -21,10 +21,10 @@ use super::target::{Target, body};
 /// Partitions of a topic, each with the offset before which records are deleted.
 type Deleted<'a> = (&'a str, &'a [(i32, i64)]);
 
-/// Partitions of a topic.
+/// A topic name and the indexes of the partitions to name in a log directory request.
 type TopicSelection<'a> = (&'a str, &'a [i32]);
 
-/// A directory, and the partitions to move there.
+/// A target log directory, and the partitions to move into it.
 type DirectoryMove<'a> = (&'a str, &'a [TopicSelection<'a>]);
 
 pub fn chapter(target: &mut Target) {

@@ -1,4 +1,4 @@
-//! Metadata, DescribeTopicPartitions and DescribeCluster.
+//! Compares the responses to Metadata, DescribeTopicPartitions and DescribeCluster with Apache Kafka's.
 
 use headwater_base::Uuid;
 use headwater_protocol::ApiKey;

@@ -1,8 +1,8 @@
 //! Sends the same requests to Apache Kafka and to the binary, in the same state. The responses must be equal, field by field.
 //!
-//! The corpus, [`CORPUS`], is a list of chapters that run against each node. Each request is a named *pair* of (request, state), and
-//! adds one entry to a [`target::Target`]: the response as `path = value` lines, or `closed`, or `silent`. Values that must differ
-//! (ids, ports, times) are replaced with placeholders.
+//! The test corpus, [`CORPUS`], is a list of request sequences that run against both Kafka and Headwater. Each named request adds one
+//! entry to that node's [`target::Target`]: the response as `path = value` lines, or `closed`, or `silent` (no response). Values that
+//! necessarily differ (ids, ports, times) are replaced with fixed text.
 //!
 //! `differences.txt` lists the intentional differences, with reasons. The list is checked both ways: an unlisted difference fails, and
 //! so does an entry that no longer matches a difference.
@@ -60,7 +60,8 @@ type RecordedResponses = (Vec<(String, Vec<String>)>, BTreeSet<(i16, i16)>);
 
 type Chapter = fn(&mut Target);
 
-/// All chapters, in execution order. Each starts in the state that the earlier ones left.
+/// The request sequences that are sent to both Kafka and Headwater, in execution order. Each starts in the state that the earlier ones
+/// left.
 const CORPUS: &[(&str, Chapter)] = &[
     ("state", state::prepare),
     ("frames", frames::chapter),

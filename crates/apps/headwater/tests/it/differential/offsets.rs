@@ -1,4 +1,4 @@
-//! ListOffsets and OffsetForLeaderEpoch.
+//! Compares the responses to ListOffsets and OffsetForLeaderEpoch with Apache Kafka's.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::list_offsets_request::{

@@ -21,7 +21,7 @@ use super::target::{Target, body};
 /// A topic, the requested partition count, and optionally the replicas of each new partition.
 type PartitionIncrease<'a> = (&'a str, i32, Option<&'a [&'a [i32]]>);
 
-/// A topic and partitions of it.
+/// A topic name and the indexes of the partitions that a test request selects in it.
 type TopicSelection<'a> = (&'a str, &'a [i32]);
 /// A topic, and the target replicas of some of its partitions.
 type TopicReassignment<'a> = (&'a str, &'a [(i32, Option<&'a [i32]>)]);

@@ -1,4 +1,4 @@
-//! Produce: topics, partitions, acks, versions.
+//! Compares Produce responses with Apache Kafka's for different topics, partitions, `acks` values and API versions.
 
 use headwater_base::Uuid;
 use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};

@@ -11,7 +11,7 @@ use headwater_protocol::messages::describe_client_quotas_request::{
 use super::state::versions;
 use super::target::{Target, body};
 
-/// Types and names of an entity; `None` is the default one.
+/// A client quota entity, as pairs of entity type and name. A name of `None` selects the default entity of that type.
 type Entity<'a> = &'a [(&'a str, Option<&'a str>)];
 /// Quotas of an entity; `None` removes one.
 type Quotas<'a> = &'a [(&'a str, Option<f64>)];

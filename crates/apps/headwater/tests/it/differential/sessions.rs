@@ -1,4 +1,4 @@
-//! Fetch sessions (KIP-227).
+//! Compares the handling of fetch sessions (KIP-227) with Apache Kafka's.
 
 use headwater_base::Uuid;
 use headwater_protocol::messages::fetch_request::{FetchRequest, ForgottenTopic};
@@ -8,7 +8,7 @@ use super::fetch::{KEY, PartitionFetch, id_of, request, topics, want};
 use super::state::{T0, append, batch};
 use super::target::Target;
 
-/// A client's side of a session.
+/// The test client's state of one fetch session: the broker, the Fetch version and the session id.
 struct Session<'a> {
     target: &'a mut Target,
     version: i16,

@@ -13,7 +13,7 @@ use super::target::Target;
 
 const GROUP: &str = "stored";
 
-/// A share partition.
+/// The topic id and partition index of the share partition that a test request addresses.
 #[derive(Clone, Copy)]
 struct Key(Uuid, i32);
 
@@ -64,7 +64,7 @@ impl Key {
         );
     }
 
-    /// Reads the state, and then its summary in both versions.
+    /// Sends ReadShareGroupState for this share partition, and then ReadShareGroupStateSummary in versions 0 and 1.
     fn read(self, target: &mut Target, name: &str, leader_epoch: i32) {
         let (Key(topic_id, partition), group_id) = (self, GROUP.to_owned());
         let topics = vec![read::ReadStateData {

@@ -1,4 +1,4 @@
-//! The topics and records that all chapters share, and helpers that build requests.
+//! The topics and records that all the comparisons with Apache Kafka share, and helpers that build requests.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::{
@@ -17,7 +17,7 @@ pub const T0: i64 = 1_700_000_000_000;
 /// A topic: name, partitions, configuration.
 type Topic = (&'static str, i32, &'static [(&'static str, &'static str)]);
 
-/// Every topic that the chapters share.
+/// The name, partition count and settings of each topic that all the comparisons with Apache Kafka share.
 const TOPICS: &[Topic] = &[
     ("plain", 3, &[]),
     ("empty", 2, &[]),
@@ -85,7 +85,7 @@ pub fn compressed(codec: Codec, from_ms: i64, values: &[&str]) -> Vec<u8> {
     )
 }
 
-/// Produce for one topic, by name or, from version 13 on, by id.
+/// Encodes a Produce request body for one topic, identified by name or, from version 13 on, by topic id.
 pub fn produce(target: &Target, version: i16, topic: &str, acks: i16, parts: &[(i32, Records)]) -> Vec<u8> {
     let part =
         |(index, records): &(i32, Records)| PartitionProduceData { index: *index, records: records.clone() };
@@ -112,7 +112,7 @@ pub fn append(target: &mut Target, topic: &str, partition: i32, batch: Vec<u8>) 
     target.ask_raw(&name, ApiKey::Produce, 9, &bytes);
 }
 
-/// The versions of a message.
+/// The range of protocol versions that the message type `M` supports.
 pub fn versions<M: Message>() -> std::ops::RangeInclusive<i16> {
     M::MIN_VERSION..=M::MAX_VERSION
 }

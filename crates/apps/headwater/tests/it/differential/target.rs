@@ -36,7 +36,7 @@ pub struct Target {
     stream: TcpStream,
     patience: Duration,
     correlation_id: i32,
-    /// Each topic id as text, with the fixed value that replaces it.
+    /// Each topic id as text, with the stable label (`<id of NAME>`) that replaces it in compared responses.
     ids: Vec<(String, String)>,
     pub chapter: &'static str,
     pub entries: Vec<(String, Vec<String>)>,
@@ -279,7 +279,7 @@ impl Target {
         }
     }
 
-    /// Replaces values that differ between any two nodes with placeholders.
+    /// Masks the values in a response line that differ between any two nodes, such as ids, paths and timestamps, with fixed labels.
     fn masked(&self, line: &str) -> String {
         let mut line = line.to_owned();
         for (id, word) in &self.ids {

@@ -132,7 +132,7 @@ fn after_deletion(target: &mut Target) {
     }
     let bytes = offsets::list(7, 0, -1, &[("doomed", 0, -1, -1)]);
     target.ask_raw("offsets of what is gone", ApiKey::ListOffsets, 7, &bytes);
-    // A fetch session whose topic is deleted and recreated with the same name.
+    // Test an open fetch session whose topic is deleted and recreated with the same name.
     let key = ApiKey::Fetch;
     for version in [12, 13] {
         let topic = format!("phoenix-v{version}");

@@ -57,7 +57,7 @@ const STATES: &[(&str, State)] = &[
 const PRODUCERS: &[(&str, i16, bool)] =
     &[("its producer", 0, true), ("an older one", -1, true), ("a newer one", 1, true), ("another", 0, false)];
 
-/// A producer id that no transactional id has.
+/// A producer id that the coordinator has not assigned to any transactional id, for testing mismatches.
 const ANOTHER: i64 = 8_100;
 
 #[derive(Clone, Debug)]
@@ -133,7 +133,8 @@ impl Producer {
         }
     }
 
-    /// With `verify_only`, which brokers use, the request only checks that the partition is in the transaction.
+    /// Builds an AddPartitionsToTxn request for the test partition. With `verify_only`, which brokers use, the request only checks that
+    /// the partition is in the transaction.
     fn add_partitions(&self, version: i16, verify_only: bool) -> AddPartitionsToTxnRequest {
         let topics = vec![AddPartitionsToTxnTopic { name: "plain".to_owned(), partitions: vec![0] }];
         if version < 4 {

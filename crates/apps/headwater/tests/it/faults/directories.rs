@@ -24,7 +24,7 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     wait_until("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_a, "goes on"), 0);
     wait_until("the controller hears of it", || metadata(&mut client, in_b).leader_id == -1);
-    // A new topic is placed in the remaining directory.
+    // Check that a new topic is writable, which means that it was placed in the log directory that is still online.
     client.create_topic("new", 2, &[]);
     for index in 0..2 {
         assert_eq!(client.produce("new", -1, &[(index, batch(&["v"]))]).remove(0).error_code, 0);

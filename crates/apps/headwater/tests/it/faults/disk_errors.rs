@@ -1,4 +1,4 @@
-//! Cases D4 and D5 on the running node: reads, writes and syncs that fail.
+//! Tests how a running node handles disk reads, writes and syncs that fail (failure cases D4 and D5).
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ fn b_is_offline(it: &TwoDirectories, why: &str) {
     let online = metadata(&mut client, in_a);
     assert_eq!((online.error_code, online.leader_id), (0, 1));
     assert!(online.offline_replicas.is_empty());
-    // The error is still KAFKA_STORAGE_ERROR, not NOT_LEADER_OR_FOLLOWER.
+    // Requests for the offline partition still fail with KAFKA_STORAGE_ERROR, not NOT_LEADER_OR_FOLLOWER.
     assert_eq!(client.fetch("t", in_b, 0).error_code, STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_b, "later"), STORAGE_ERROR);
     let log = log_of(&it.folder);

@@ -20,7 +20,8 @@ struct OnSmallDisk {
 }
 
 impl OnSmallDisk {
-    /// Returns `None` if mount namespaces are unavailable.
+    /// Starts a node whose data directory is on a tmpfs of `size`, in its own mount namespace. Returns `None` if mount namespaces are
+    /// unavailable, except in CI, where it panics.
     fn start(size: &str, overrides: &[&str]) -> Option<OnSmallDisk> {
         let allowed = Command::new("unshare").args(["-Urm", "true"]).stderr(Stdio::null()).status();
         if !allowed.is_ok_and(|status| status.success()) {
@@ -108,7 +109,7 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
         !log.contains("goes offline") && !log.contains("not enough free space for a checkpoint"),
         "{log}"
     );
-    // Freeing space is enough for the node to recover.
+    // Free disk space by deleting a topic. The node must then accept records again, without a restart.
     client.delete_topic("ballast");
     wait_until("the files go without file.delete.delay.ms", || {
         let mut names = std::fs::read_dir(it.inside("data")).unwrap().filter_map(Result::ok);

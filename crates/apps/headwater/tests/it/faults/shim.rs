@@ -66,7 +66,7 @@ impl Shim {
         self.fail(&[]);
     }
 
-    /// One line for each injected failure and each requested sync.
+    /// Returns the fault injection library's log, which has one line for each injected failure and each requested sync.
     pub fn record(&self) -> Vec<String> {
         let text = std::fs::read_to_string(&self.record).unwrap_or_default();
         text.lines().map(str::to_owned).collect()

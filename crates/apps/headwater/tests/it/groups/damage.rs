@@ -1,4 +1,5 @@
-//! Corruption in `__consumer_offsets` that log recovery did not check for, because the shutdown was clean.
+//! Tests the group coordinator with a corrupt `__consumer_offsets` partition, which startup does not detect because a clean shutdown
+//! skips log recovery.
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -1,4 +1,5 @@
-//! Case T3: the coordinator is killed during a rebalance, during commits, and before it has removed the offsets of a deleted topic.
+//! Tests that kill the group coordinator during a rebalance, during offset commits, and before it has removed a deleted topic's offsets
+//! (test case T3).
 
 use std::path::Path;
 use std::process::Command;
@@ -18,7 +19,7 @@ use crate::node::{Node, TestDir};
 
 const PARTITIONS: i32 = 40;
 
-/// A commit is atomic, and acknowledged commits survive.
+/// When the node is killed during offset commits, each multi-partition commit must be atomic, and acknowledged commits must survive.
 #[test]
 fn t3_killed_in_the_middle_of_commits() {
     let folder = TestDir::new();
@@ -49,7 +50,7 @@ fn t3_killed_in_the_middle_of_commits() {
         let first = found.first().map_or(0, |(_, offset)| *offset);
         assert!(found.iter().all(|(_, offset)| *offset == first), "half a commit: {found:?}");
         assert!((acknowledged..next + 60).contains(&first), "{first}, and {acknowledged} was acknowledged");
-        // The member is still in the group, with the same generation and assignment.
+        // Check that after the restart the member is still in the group, with the same generation and assignment.
         assert_eq!(member.heartbeat(), ErrorCode::None);
         assert_eq!(member.describe().members[0].member_assignment, b"all");
         next = first + 1;
@@ -90,7 +91,7 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     assert_eq!(told, ErrorCode::IllegalGeneration, "the new generation was never written down");
     assert_eq!(leader.commit(2, 4, ""), ErrorCode::IllegalGeneration);
     assert_eq!(leader.offsets(), [(0, 3), (1, 3)]);
-    // The members rejoin, and this generation is persisted.
+    // Let both members rejoin and complete the rebalance, so that the coordinator persists the new generation.
     other.id.clear();
     assert_eq!(leader.join().error_code, 0);
     let id = leader.id.clone();

@@ -1,4 +1,5 @@
-//! Case P14: member metadata and assignments are opaque to the coordinator, even if malformed, and its log can still be loaded.
+//! Tests that the coordinator stores malformed member metadata and assignments unchanged, and can still load its log after a restart
+//! (test case P14).
 
 use headwater_base::ErrorCode;
 

@@ -1,4 +1,4 @@
-//! Case T9: large numbers of groups, members and member ids, in bounded memory.
+//! Tests that the group coordinator's memory stays bounded with large numbers of groups, members and member ids (test case T9).
 
 use headwater_base::ErrorCode;
 use headwater_protocol::ApiKey;

@@ -24,7 +24,7 @@ use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 use crate::client::Client;
 use crate::node::Node;
 
-/// A consumer's subscription to `t`.
+/// An encoded consumer protocol subscription to the test topic `t`.
 pub const SUBSCRIPTION: &[u8] = b"\0\0\0\0\0\x01\0\x01t\xff\xff\xff\xff";
 const PROTOCOL: &str = "range";
 
@@ -216,7 +216,7 @@ impl Member {
     }
 }
 
-/// The error code, which must be the same for all partitions.
+/// Returns the error code of an OffsetCommit response, asserting that it is the same for all partitions.
 pub fn committed(answer: &OffsetCommitResponse) -> ErrorCode {
     let mut codes = answer.topics.iter().flat_map(|topic| &topic.partitions).map(|part| part.error_code);
     let first = codes.next().unwrap();

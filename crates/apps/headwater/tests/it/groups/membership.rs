@@ -1,4 +1,5 @@
-//! Cases T1 and T2: members that pause too long, and two with one instance id.
+//! Tests of group members that pause for longer than their session timeout (test case T1), and of two members with the same
+//! `group.instance.id` (T2).
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +11,8 @@ use crate::node::{Node, TestDir};
 
 const SHORT_SESSIONS: &[&str] = &["group.min.session.timeout.ms=100"];
 
-/// Brings both members into one generation. The first is the leader, and assigns `a` and `b`.
+/// Rebalances the group so that both members are in one generation. The first member leads, and gives itself the assignment `a` and the
+/// second member `b`.
 fn two(first: &mut Member, second: &mut Member) {
     second.come();
     let begun = Instant::now();
@@ -113,7 +115,7 @@ fn the_first_find_coordinator_request_fails_as_in_kafka() {
 
 #[test]
 fn the_groups_command_does_not_wait_for_an_assigned_topic_that_was_deleted() {
-    // Partition 0 of `t` and of `u`. A classic member's assignment keeps the name of a deleted topic.
+    // An encoded assignment of partition 0 of `t` and `u`. A classic member's assignment still names a topic after its deletion.
     const ASSIGNMENT: &[u8] =
         b"\0\0\0\0\0\x02\0\x01t\0\0\0\x01\0\0\0\0\0\x01u\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
     let folder = TestDir::new();

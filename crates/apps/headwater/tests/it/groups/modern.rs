@@ -1,4 +1,5 @@
-//! Cases T1 and P11 with the consumer group protocol (KIP-848).
+//! Tests of the consumer group protocol (KIP-848): fencing of stale or paused members, and pathological regex subscriptions (failure
+//! cases T1 and P11).
 
 use std::time::{Duration, Instant};
 
@@ -146,7 +147,7 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
     node.client().create_topic(&"a".repeat(240), 1, &[]);
     let mut healthy = Member::new(&node, "healthy");
     assert_eq!(healthy.heartbeat(), ErrorCode::None);
-    // The longest string that the protocol allows.
+    // Include a subscription regex of 32,767 bytes, the longest string that the Kafka protocol allows.
     let long = "a".repeat(i16::MAX as usize);
     let lies = [
         // Regular expressions that take exponential time in a backtracking engine.

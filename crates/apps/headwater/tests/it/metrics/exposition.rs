@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Name and sorted labels.
+/// Identifies a Prometheus time series by its metric name and its sorted labels.
 type Series = (String, BTreeMap<String, String>);
 
-/// The value of each series.
+/// A parsed Prometheus metrics response: the value of each time series.
 #[derive(Debug, Default)]
 pub struct Exposition {
     samples: BTreeMap<Series, f64>,
@@ -22,7 +22,7 @@ impl Exposition {
         self.samples.get(&(name.to_owned(), labels)).copied()
     }
 
-    /// How many samples a name has.
+    /// Returns the number of scraped samples with this metric name.
     pub fn count(&self, name: &str) -> usize {
         self.samples.keys().filter(|(known, _)| known == name).count()
     }

@@ -109,7 +109,7 @@ fn both_formats_say_the_same() {
     assert_eq!(plain.names(), open.names());
     let head = http::ask(address, &format!("HEAD /metrics HTTP/1.1\r\nHost: {address}\r\n\r\n"));
     assert_eq!((head.status, head.body.as_str()), (200, ""));
-    // HTTP/1.0 has no chunked encoding.
+    // Check that an HTTP/1.0 request gets an unchunked response, because that version has no chunked encoding.
     let old = http::ask(address, "GET /metrics HTTP/1.0\r\n\r\n");
     assert!(!old.headers.contains_key("transfer-encoding"));
     exposition::parse(&old.body, false);
@@ -179,7 +179,7 @@ fn slow_clients_do_not_affect_others() {
         .count();
     assert_eq!(told, 16, "places");
     assert!(begun.elapsed() < Duration::from_secs(12), "{:?}", begun.elapsed());
-    // Closing the connections frees their slots.
+    // Close the slow connections, and check that they no longer count against the connection limit.
     drop(slow);
     assert_eq!(http::get(address, "/health", "").status, 200);
 }

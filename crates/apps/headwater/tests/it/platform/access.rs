@@ -1,4 +1,4 @@
-//! The rules of `docs/secure/service-access.md`.
+//! Tests which users may perform which operations on the platform services, as specified in `docs/secure/service-access.md`.
 
 use std::io::{BufRead as _, BufReader, ErrorKind};
 
@@ -8,7 +8,8 @@ use serde_json::json;
 use super::{PASSWORD, Platform, create_file_sink, create_stream, register};
 use crate::living::Home;
 
-/// `wildcard` has ALL on every topic, group and transactional id, and CREATE on the cluster. `producer` has WRITE on `orders`.
+/// The test users. `wildcard` has ALL on every topic, group and transactional id, and CREATE on the cluster. `producer` has WRITE on
+/// `orders`.
 const USERS: [&str; 3] = ["wildcard", "producer", "stranger"];
 const NONE: [bool; 3] = [false; 3];
 const WILDCARD: [bool; 3] = [true, false, false];
@@ -19,8 +20,8 @@ const INT: &str = "\"int\"";
 const BYTES: &str = "\"bytes\"";
 const SALARY: &str = r#"{"type":"record","name":"Salary","fields":[]}"#;
 
-/// Each action, and which of [`USERS`] may do it. An action is a command after `$`, a request or a statement. With ` => TEXT`, the row
-/// lists the users whose result contains that text.
+/// The authorization test cases, each with a flag per user in [`USERS`] for whether it is allowed. A case is a CLI command (after `$`),
+/// an HTTP request or a SQL statement. With the suffix ` => TEXT`, the flags say whose output contains that text.
 fn table() -> Vec<(String, [bool; 3])> {
     let fixed = [
         ("$ consume orders", WILDCARD),
@@ -82,7 +83,8 @@ fn table() -> Vec<(String, [bool; 3])> {
     fixed.map(|(action, allowed)| (action.to_owned(), allowed)).into_iter().chain(built).collect()
 }
 
-/// Whether the action is allowed, with its output. `None` if it fails for another reason.
+/// Runs a CLI command, HTTP request or SQL statement as `user`. Returns whether it was authorized (`None` if it failed for another
+/// reason), and its output.
 fn attempt(platform: &Platform, user: &str, row: &str) -> (Option<bool>, String) {
     let (action, text) = row.split_once(" => ").unwrap_or((row, ""));
     let (has_succeeded, output) = match action.strip_prefix("$ ") {
@@ -292,7 +294,7 @@ fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_deco
         let body = json!({"schemaType": "PROTOBUF", "schema": format!("syntax = 'proto3'; {text}"), "references": references});
         format!("POST /registry/subjects/{subject}/versions {body}")
     };
-    // Protobuf serializers register each import before the schema.
+    // Both users register the imported schema, because a Protobuf serializer registers each import before its own schema.
     for user in ["admin", "ann"] {
         platform.expect(
             200,

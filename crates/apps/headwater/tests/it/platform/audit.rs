@@ -1,4 +1,4 @@
-//! The audit log of a node and its services.
+//! Tests of the events that a node and its services write to the audit log.
 
 use headwater_testkit::wait_until;
 use serde_json::Value;

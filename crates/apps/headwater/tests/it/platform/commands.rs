@@ -1,4 +1,4 @@
-//! The short commands for users, ACLs, settings and deletions.
+//! Tests the `headwater` subcommands that manage users and ACLs, and that configure and delete topics, groups and subjects.
 
 use headwater_testkit::wait_until;
 

@@ -1,4 +1,4 @@
-//! Nodes of `start --secure` with all services, used by several users.
+//! Multi-user integration tests against nodes that `headwater start --secure` runs with all services enabled.
 
 mod access;
 mod audit;
@@ -26,7 +26,7 @@ const PASSWORD: &str = "s3cret";
 /// Secured test nodes with all services. The nodes stop on drop.
 struct Platform {
     home: Home,
-    /// The data directory, the broker and the services of the first node.
+    /// The first node's data directory. The next two fields are the addresses of its broker and its services.
     data: PathBuf,
     broker: String,
     services: String,
@@ -137,7 +137,7 @@ impl Platform {
         stream
     }
 
-    /// The whole response, from its status code on.
+    /// Sends an HTTP request as `user`, and returns the response text from the status code on.
     fn request(&self, user: &str, request: &str) -> String {
         let mut response = Vec::new();
         // Ignore read errors, because the server may close the connection without a TLS alert.

@@ -1,4 +1,4 @@
-//! The groups in a token as ACL principals, on a cluster.
+//! Tests on a three-node cluster that the `groups` claim of an OAUTHBEARER token gives the client `Group:` principals for ACLs.
 
 use std::fs;
 

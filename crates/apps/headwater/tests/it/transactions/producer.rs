@@ -30,7 +30,7 @@ use crate::client::{Client, batch_of, produce_request, values};
 /// Topic, group and transactional id of all tests here.
 pub const NAME: &str = "t";
 
-/// The types of coordinators in FindCoordinator.
+/// The FindCoordinator `key_type` values for group and transaction coordinators.
 const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
 
@@ -50,7 +50,7 @@ pub enum Step {
 }
 
 impl Protocol {
-    /// The steps of a transaction.
+    /// The sequence of requests that a producer sends for one committed transaction in this version of the transaction protocol.
     pub fn steps(self) -> &'static [Step] {
         match self {
             Protocol::First => {
@@ -131,7 +131,7 @@ impl Producer {
         }
     }
 
-    /// Runs all steps of a transaction.
+    /// Sends all requests of one transaction, and asserts that each succeeds.
     pub fn transaction(&mut self, client: &mut Client, number: i64) {
         for step in self.protocol.steps() {
             assert_eq!(self.make(client, *step, number), ErrorCode::None, "{step:?}");

@@ -54,7 +54,7 @@ fn with_offsets(records: Vec<Record>) -> Vec<SinkRecord> {
     records.into_iter().zip(0..).map(with_offset).collect()
 }
 
-/// The bad records.
+/// Passes records to the sink task with error tolerance enabled, and returns the index and error message of each record that it rejects.
 async fn try_put(task: &mut dyn SinkTask, records: Vec<Record>) -> Result<Vec<(usize, String)>> {
     let mut bad = BadRecords::new(true);
     task.put(&with_offsets(records), &mut bad).await?;

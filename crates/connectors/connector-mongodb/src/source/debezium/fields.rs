@@ -1,4 +1,4 @@
-//! `field.exclude.list` and `field.renames`.
+//! Removes and renames document fields as configured by Debezium's `field.exclude.list` and `field.renames`.
 
 use headwater_change_events::Patterns;
 use headwater_connect_data::{ConfigProblem, ConnectError, Result};

@@ -40,7 +40,7 @@ pub fn supports_exactly_once(properties: &Properties) -> bool {
         .is_ok_and(|config| config.snapshot_mode == SnapshotMode::Always)
 }
 
-/// The connection string for `mongodb.hosts`, such as `rs0/a:27017,b:27017`.
+/// Derives the connection string setting from the obsolete `mongodb.hosts`, whose value looks like `rs0/a:27017,b:27017`.
 pub fn implied_settings(properties: &Properties) -> Properties {
     let Some(hosts) = properties.get(HOSTS).filter(|hosts| !hosts.trim().is_empty()) else {
         return Properties::new();

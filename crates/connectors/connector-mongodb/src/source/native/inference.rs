@@ -1,4 +1,4 @@
-//! `output.schema.infer.value`: the schema of a document's own fields.
+//! Infers a Connect schema from the fields of a MongoDB document, for `output.schema.infer.value`.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

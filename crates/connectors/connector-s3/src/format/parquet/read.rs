@@ -1,4 +1,4 @@
-//! From the rows of a Parquet file to values of the schema that it was written with.
+//! Decodes the rows of a Parquet file into Connect values, using the schema that the file was written with.
 
 use bytes::Bytes;
 use headwater_connect_data::{Result, Schema, SchemaAndValue, Struct, Value, decimal_from_bytes};

@@ -1,4 +1,4 @@
-//! An active controller and a standby.
+//! A simulated metadata quorum of one active controller and one standby controller.
 
 use headwater_base::{Offset, PlantedBug};
 use headwater_controller::{Activate, Bootstrap, Context, Controller, Operation};
@@ -15,7 +15,7 @@ pub struct Quorum {
     pub active: Controller,
     pub now_ms: i64,
     pub active_since_ms: i64,
-    /// Whether controllers fail in the middle of decisions.
+    /// Whether the simulation randomly crashes the active controller while it writes an operation's records.
     pub is_failing: bool,
     standby: Controller,
     end: Offset,

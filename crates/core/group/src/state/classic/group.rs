@@ -92,7 +92,7 @@ impl ClassicGroup {
         Self { state_since_ms: Some(wall_ms), ..Self::simple(id) }
     }
 
-    /// A group that only stores offsets.
+    /// Creates a simple group: one without members or a protocol type, which only stores committed offsets.
     pub(crate) fn simple(id: Arc<str>) -> Self {
         Self {
             id,

@@ -15,7 +15,7 @@ use crate::state::consumer::assignment::PartitionEpochs;
 /// The initial group epoch and assignment epoch, until records set them.
 const FIRST_EPOCH: i32 = 1;
 
-/// The state of a consumer group.
+/// The state of a KIP-848 consumer group, which shows how far its members are from the target assignment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConsumerState {
     /// The group has no members.
@@ -78,7 +78,7 @@ pub struct ConsumerGroup {
     pub(crate) subscriptions: Subscriptions,
     /// The member epoch of each partition's current owner.
     owners: BTreeMap<(Uuid, i32), i32>,
-    /// How many members prefer an assignor.
+    /// The number of members that prefer each server-side assignor, by assignor name.
     assignors: BTreeMap<String, usize>,
     /// The number of classic members, in total and for each protocol that they support.
     pub(crate) classic_members: usize,

@@ -30,7 +30,7 @@ pub enum MemberState {
 }
 
 impl MemberState {
-    /// The state's number in records.
+    /// Returns the numeric code with which this member state is stored in `__consumer_offsets` records.
     #[must_use]
     pub fn code(self) -> i8 {
         match self {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::topics::StateTopics;
 use crate::assignor::TopicPartitions;
 
-/// The member epoch of a member that leaves.
+/// The member epoch that a share group member sends in its heartbeat to leave the group.
 pub(crate) const LEAVE_EPOCH: i32 = -1;
 
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ impl Default for Assignment {
 }
 
 impl ShareGroup {
-    /// A group without records. Its epochs start at 1, because a member joins with epoch 0.
+    /// Creates an empty share group. The group and assignment epochs start at 1, because member epoch 0 means a join.
     pub(crate) fn new(id: Arc<str>) -> Self {
         Self {
             id,

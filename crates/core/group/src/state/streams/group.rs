@@ -27,7 +27,7 @@ const STANDBY_REPLICAS: &str = "num.standby.replicas";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct GroupMetadata {
     pub(crate) epoch: i32,
-    /// A hash over the topics of the topology.
+    /// A hash of the metadata of the topology's topics. The group epoch is bumped when it changes.
     pub(crate) metadata_hash: i64,
     pub(crate) validated_topology_epoch: i32,
     /// The `num.standby.replicas` of the last assignment; `None` in records written by Kafka 4.1.

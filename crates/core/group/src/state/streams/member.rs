@@ -1,4 +1,4 @@
-//! A member of a streams group, and its two records (`StreamsGroupMember`).
+//! A member of a streams group (`StreamsGroupMember`), and the records that store its metadata and its current assignment.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ pub(crate) const LEAVE_EPOCH: i32 = -1;
 /// The member epoch with which a static member leaves and keeps its tasks.
 pub(crate) const STATIC_LEAVE_EPOCH: i32 = -2;
 
-/// How far a member has reconciled its assignment. The numbers are those of the record.
+/// How far a streams group member has reconciled its assignment. The numeric values are stored in `__consumer_offsets` records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MemberState {
     /// The member has its target assignment.

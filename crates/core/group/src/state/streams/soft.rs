@@ -37,7 +37,7 @@ pub enum SoftChange {
     Configured(Arc<ConfiguredTopology>),
     /// Sets or clears the member that requested the shutdown of the whole application.
     Shutdown(Option<Arc<str>>),
-    /// The new endpoint information epoch.
+    /// Sets the group's endpoint information epoch, which changes when members' interactive query endpoints do.
     EndpointEpoch(i32),
     /// Sets the task offsets that a member has reported, or with `None` removes them because the member has left.
     Offsets(Arc<str>, Option<ReportedOffsets>),

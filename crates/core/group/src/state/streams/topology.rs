@@ -15,7 +15,7 @@ pub(crate) struct Topology {
     pub(crate) subtopologies: BTreeMap<Arc<str>, Subtopology>,
     /// The subtopology that consumes a topic, by topic.
     consumers: BTreeMap<String, Arc<str>>,
-    /// Source, repartition and changelog topics.
+    /// The names of all topics that the streams topology needs: its source, repartition and changelog topics.
     pub(crate) required_topics: BTreeSet<String>,
 }
 
@@ -83,7 +83,7 @@ pub struct ConfiguredTopology {
     pub(crate) missing_internal_topics: Vec<CreatableTopic>,
 }
 
-/// A condition that a successful heartbeat reports.
+/// A status code in a successful StreamsGroupHeartbeat response, such as a stale topology or missing source topics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusCode {
     /// The member's topology epoch is older than the group's.

@@ -1,4 +1,4 @@
-//! Joining, reconciliation, timeouts, offsets and changes of the group type.
+//! Tests of streams group membership: joining, reconciliation, timeouts, offset commits and changes of the group type.
 
 use headwater_base::ErrorCode;
 use headwater_group::{Caller, CommitOffsets, DeleteGroup, JoinGroup, Shard};

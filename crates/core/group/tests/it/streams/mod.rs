@@ -76,7 +76,8 @@ impl App {
         Self { world, topology: Topology { epoch: 0, subtopologies }, clients: BTreeMap::new() }
     }
 
-    /// One stateful subtopology whose topics exist.
+    /// Creates a test streams application with one stateful subtopology, and creates its source and changelog topics with `tasks`
+    /// partitions.
     fn stateful(tasks: i32) -> Self {
         let mut app = Self::new(vec![Subtopology {
             state_changelog_topics: vec![internal("log", 0)],

@@ -117,7 +117,8 @@ impl Logical {
         Some(reversed.into_iter().rev().collect())
     }
 
-    /// The inverse of [`Self::print_decimal`], in `size` bytes or else as few as possible. Never rounds.
+    /// Encodes a decimal number's text as Avro's unscaled two's complement integer, in `size` bytes or else as few as possible; the
+    /// inverse of [`Self::print_decimal`]. Returns `None` instead of rounding.
     pub fn parse_decimal(self, text: &str, size: Option<usize>) -> Option<Vec<u8>> {
         let Self::Decimal { precision, scale } = self else { return None };
         let number = Decimal::parse(text)?;

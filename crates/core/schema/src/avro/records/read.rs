@@ -1,4 +1,4 @@
-//! One walk over a record in Avro's binary encoding, which validates it or writes it as JSON without building a tree.
+//! Validates an Avro binary record, or converts it to JSON, in a single pass without building an in-memory value.
 
 use std::borrow::Cow;
 use std::fmt;

@@ -43,7 +43,8 @@ pub(super) fn encode_absent(schema: &AvroSchema, field: &Field, out: &mut Vec<u8
         .absent(field)
 }
 
-/// Whether a value of a union needs the name of its branch to be encoded with that branch. True if the budget runs out.
+/// Whether the JSON for a union value must name its branch, because the bare value would not be encoded as branch `index`. Also true if
+/// the work budget runs out.
 pub fn needs_name(
     schema: &AvroSchema,
     branches: &[NodeId],

@@ -154,7 +154,8 @@ impl<'a> Matching<'a> {
         Ok(false)
     }
 
-    /// Looks for a compatible unmatched subschema for `row`, starting after the previous row's match.
+    /// Finds an unmatched subschema of the other schema that is compatible with subschema number `row`. The search starts after the
+    /// previous subschema's match.
     fn free_partner(
         &mut self,
         row: usize,
@@ -172,8 +173,8 @@ impl<'a> Matching<'a> {
         Ok(None)
     }
 
-    /// The incompatibilities between subschema `row` and the first unmatched subschema of the same type, which likely show the user's
-    /// change.
+    /// Compares the subschema at index `row` with the other schema's first unmatched subschema of the same type. That is probably the one
+    /// that the user edited, so their incompatibilities are the ones to report.
     fn closest(&mut self, row: usize, comparison: &mut Comparison<'_>) -> Result<Outcome, Exhausted> {
         for column in self.free_columns.clone() {
             let ids = comparison.resolve(self.ids(row, column))?;

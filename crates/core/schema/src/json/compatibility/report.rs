@@ -77,7 +77,7 @@ pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibi
                     path.push_str(&step);
                 }
                 let path = match *kind {
-                    // Confluent reports no path for `SCHEMA_ADDED`.
+                    // Leave the path empty for `SCHEMA_ADDED`, as Confluent's registry does.
                     "SCHEMA_ADDED" => "",
                     _ if path == "#" => "#/",
                     _ => &path,

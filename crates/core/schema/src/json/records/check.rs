@@ -1,4 +1,4 @@
-//! The walk over a value and its subschemas, and the keywords that combine subschemas.
+//! Validates a JSON value recursively against a schema's subschemas, including combining keywords such as `anyOf` and `not`.
 
 use super::{NodeId, Rule, Validator};
 use crate::json::Combinator;

@@ -23,7 +23,7 @@ use regex::Regex;
 
 pub(crate) use compile::compile;
 
-/// A position in [`Validator::nodes`].
+/// Identifies a compiled JSON subschema by its index in [`Validator::nodes`].
 type NodeId = usize;
 
 /// The most subschemas that are searched for the type of a column.
@@ -56,7 +56,7 @@ enum Rule {
     /// A keyword that cannot be applied, with the reason. It fails only the records that reach it.
     Unusable(String),
     Type(Types),
-    /// `enum` or `const`.
+    /// The value must be one of those allowed by the JSON Schema keyword `enum` or `const`.
     Values(Box<Values>),
     Number(Box<NumberRule>),
     /// Bounds on the number of characters of a string, items of an array or members of an object.

@@ -100,7 +100,7 @@ impl<'a> Fields<'a> {
 pub struct Writer(Vec<(u64, Vec<u8>)>);
 
 impl Writer {
-    /// A message with a string in field 1, which is the name in every kind of descriptor.
+    /// Starts encoding a Protobuf descriptor message by writing `name` as field 1, which is the name in every kind of descriptor.
     pub fn named(name: &str) -> Self {
         let mut writer = Self::default();
         writer.string(1, name);

@@ -49,7 +49,7 @@ struct Message {
     full_name: String,
     /// The message's fields, sorted by number.
     fields: Vec<Field>,
-    /// Positions in `fields`, by declared name and by JSON name.
+    /// Maps each Protobuf field's declared name and JSON name to its index in `fields`.
     by_name: BTreeMap<String, usize>,
     /// The positions of the `required` fields.
     required: Vec<usize>,

@@ -1,4 +1,4 @@
-//! The fields of a Protobuf message, and an example.
+//! Lists the fields of a Protobuf message type, and builds an example record as JSON.
 
 use super::{Cardinality, Encoding, Field, Integer, Kind, MessageId, Messages, Special};
 use crate::outline::{Outline, OutlineField, Outliner, zero};

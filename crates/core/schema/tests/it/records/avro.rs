@@ -181,7 +181,7 @@ fn encoding_is_bounded() {
     on_small_stack(|| {
         let is_above_limit =
             |schema: &str, text: &str| from_json(&codec(Avro, schema), text).is_err_and(|it| it.is_limit());
-        // Both union branches match at every nesting level but the last, so trying them all takes exponential time.
+        // In this schema both union branches match at every level but the last, so an unbounded encoder would take exponential time.
         let twins = r#"{"type":"record","name":"A","fields":[{"name":"n","type":["A",
             {"type":"record","name":"B","fields":[{"name":"n","type":["A","B"]}]}]}]}"#;
         for depth in [60, MAX_DEPTH, 100_000] {

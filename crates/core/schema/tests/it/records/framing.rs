@@ -1,4 +1,4 @@
-//! Schema ids and message indexes.
+//! Tests the wire format prefix of serialized records: the schema id and the Protobuf message indexes.
 
 use headwater_schema::SchemaType::{Avro, Protobuf};
 use headwater_schema::{Frame, SchemaId};

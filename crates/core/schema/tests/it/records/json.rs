@@ -1,4 +1,4 @@
-//! Validation against JSON Schemas.
+//! Tests the validation of records against JSON Schemas.
 
 use headwater_schema::Schema;
 use headwater_schema::SchemaType::Json;

@@ -1,4 +1,4 @@
-//! A record's JSON is encoded as the same record, and an edit changes only what it names.
+//! Tests that converting a record to JSON and back reproduces the record, and that an edit changes only the edited fields.
 
 use headwater_schema::RecordCodec;
 use headwater_schema::SchemaType::{Avro, Protobuf};

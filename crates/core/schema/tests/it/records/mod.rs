@@ -41,7 +41,7 @@ pub fn from_json(codec: &RecordCodec, text: &str) -> Result<Vec<u8>, RecordError
     })
 }
 
-/// The JSON of the record that a text describes, or the field and the problem.
+/// Encodes JSON text as a record and decodes it again. Returns the resulting JSON, or on failure the invalid field and the error message.
 fn round_trip(codec: &RecordCodec, text: &str) -> String {
     from_json(codec, text).and_then(|record| to_json(codec, &record)).unwrap_or_else(|error| briefly(&error))
 }

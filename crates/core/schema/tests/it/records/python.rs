@@ -1,5 +1,5 @@
-//! Random records from Python's `protobuf` and `fastavro`. `HEADWATER_PYTHON_RECORDS` names a larger file than the
-//! sample.
+//! Tests against random records encoded by Python's `protobuf` and `fastavro`. `HEADWATER_PYTHON_RECORDS` can name a larger file to use
+//! instead of the checked-in sample.
 
 use headwater_schema::{JsonOptions, RecordCodec, SchemaType};
 use serde_json::Value;

@@ -60,7 +60,7 @@ fn registers(state: &mut Value) -> &mut [u8] {
 fn hash(value: &Value) -> u64 {
     let mut bytes = Vec::new();
     internal::write_value(value, &mut bytes);
-    // FNV-1a, with the finalizer of MurmurHash3 to spread it over the high bits.
+    // Hash the serialized value with FNV-1a, then apply MurmurHash3's finalizer so that the high bits are well mixed.
     let mut hash = bytes.iter().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x100_0000_01b3)
     });

@@ -82,7 +82,7 @@ impl Encoding {
     }
 }
 
-/// The byte of exactly two hexadecimal digits.
+/// Parses exactly two hexadecimal digits as a byte; `None` for any other input.
 pub(super) fn hex_byte(digits: &[u8]) -> Option<u8> {
     let [high, low] = *digits else { return None };
     Some((char::from(high).to_digit(16)? * 16 + char::from(low).to_digit(16)?) as u8)

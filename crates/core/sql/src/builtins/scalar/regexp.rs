@@ -1,4 +1,4 @@
-//! Functions of regular expressions.
+//! The built-in SQL functions that take a regular expression, such as REGEXP_EXTRACT.
 
 use headwater_java::regex::{Ascii, translate};
 use headwater_java_regex::{Captures, LimitError, Regex};
@@ -60,7 +60,7 @@ fn replace(regex: &Regex, args: &[Value]) -> Outcome {
     for captures in regex.captures_iter(whole)? {
         let captures = captures?;
         let found = captures.range();
-        // With `\K` in a look-behind, a match can start before the end of the previous one.
+        // Copy the text between matches, if any: with `\K` in a look-behind, a match can start before the previous one ends.
         result += whole.get(copied..found.start).unwrap_or_default();
         expand(&captures, text(args, 2), &mut result)?;
         copied = found.end;
@@ -122,7 +122,8 @@ fn split(regex: &Regex, args: &[Value]) -> Outcome {
     bounded_array(regex.split(whole).take(count).skip(usize::from(starts_empty)))
 }
 
-/// As in Java, an empty match at the start, such as that of a look-ahead, gives no empty first part.
+/// Splits a string at the matches of a regex that needs the backtracking engine. As in Java, an empty match at the start, such as that of
+/// a lookahead, gives no empty first part.
 fn split_by_backtracking(regex: &Regex, whole: &str) -> Outcome {
     let mut parts = Vec::new();
     let mut start = 0;

@@ -1,4 +1,4 @@
-//! The format AVRO: the SQL types of a schema's types, and the schemas that are derived from types.
+//! The AVRO format: maps Avro schema types to SQL types, and derives Avro schemas from SQL types.
 
 mod read;
 mod write;
@@ -26,7 +26,7 @@ enum Node {
     Float,
     Double,
     String,
-    /// Bytes or fixed, as BYTES or DECIMAL, with the size of a fixed.
+    /// An Avro `bytes` or `fixed` type. Holds its SQL type (BYTES or DECIMAL) and, for `fixed`, its size.
     Bytes(Type, Option<usize>),
     Enum(Vec<String>),
     Array(usize),

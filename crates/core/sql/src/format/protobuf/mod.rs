@@ -124,7 +124,7 @@ fn scalar_type(ty: &ProtobufType) -> Option<Type> {
     })
 }
 
-/// The schema that Kafka Connect would make, with the names `ConnectDefault1` and so on.
+/// Derives the Protobuf schema for SQL fields as Kafka Connect would, with the default message names `ConnectDefault1` and so on.
 pub(super) fn derive(
     fields: &[Field],
     full_name: Option<&str>,

@@ -103,7 +103,7 @@ impl Groups {
         Ok(grown)
     }
 
-    /// The rows of the result, by key and window.
+    /// Ends the aggregation and returns its result rows, sorted by group key and then by window.
     pub fn finish(&mut self) -> impl Iterator<Item = Row> {
         let (aggregation, has_windows) = (&self.aggregation, self.shape.is_some());
         let mut groups: Vec<_> = std::mem::take(&mut self.groups).into_iter().collect();

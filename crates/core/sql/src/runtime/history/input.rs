@@ -1,4 +1,4 @@
-//! The rows of one stream or table of a history query.
+//! Decodes the records of one input stream or table into SQL rows for a history (bounded) query.
 
 use std::sync::Arc;
 use std::vec::IntoIter;

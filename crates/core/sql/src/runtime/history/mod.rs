@@ -85,7 +85,8 @@ impl Memory {
     }
 }
 
-/// Each source in the order of the inputs, with the part of WHERE that applies before the joins.
+/// Lists the query's sources in the order in which they are read, each with the part of the WHERE condition that can be pushed down below
+/// the joins.
 fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
     let joins: Vec<&Join> = pipeline
         .steps
@@ -210,7 +211,7 @@ impl History {
         }
     }
 
-    /// Whether further records of the current input would change nothing.
+    /// Whether the query can stop reading its current input, because more records would not change the result.
     pub fn has_enough(&self) -> bool {
         self.output.is_full()
             || match self.inputs.front() {

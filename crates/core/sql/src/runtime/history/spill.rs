@@ -44,7 +44,7 @@ impl Version {
 
 #[derive(Default)]
 struct SortedRun {
-    /// The part of the file that has not been read.
+    /// The byte range of this sorted run in the spill file that has not been read yet.
     remaining: Range<u64>,
     block: Vec<u8>,
     /// The position of the next entry in `block`.
@@ -147,7 +147,7 @@ impl Spill {
         Ok(())
     }
 
-    /// Removes the smallest key from all runs, and returns its last version.
+    /// Removes the smallest key from all sorted runs that were spilled to disk, and returns that key's latest row version.
     pub fn pop_first(&mut self) -> Result<Option<Version>> {
         let Some((key, latest)) = self.heads.pop() else { return Ok(None) };
         while self.heads.peek().is_some_and(|(next, _)| *next == key)

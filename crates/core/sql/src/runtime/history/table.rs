@@ -31,7 +31,7 @@ enum Keys {
 pub(super) struct Table {
     keys: Keys,
     rows: BTreeMap<Key, Version>,
-    /// The memory of `rows`.
+    /// The memory used by the table's in-memory rows, in bytes.
     bytes: usize,
     spill: Option<Spill>,
     memory: Memory,

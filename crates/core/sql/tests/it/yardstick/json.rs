@@ -1,4 +1,4 @@
-//! JSON with comments, whose numbers keep their digits.
+//! A JSON parser for test files. It accepts comments, and keeps numbers as text so that no digits are lost.
 
 use std::fmt;
 

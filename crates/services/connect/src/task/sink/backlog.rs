@@ -11,7 +11,7 @@ use crate::pipeline::{Pipeline, StageError};
 pub(super) struct Backlog {
     batch: Batch,
     records: Vec<SinkRecord>,
-    /// For each of `records`, its index in `batch`.
+    /// For each converted record in `records`, the index of the consumed record in `batch` from which it came.
     origins: Vec<usize>,
     /// The records that failed conversion, by index in `batch`. Each is reported only when the records around it are written, so that
     /// retries during an outage do not duplicate dead letters.
@@ -21,7 +21,7 @@ pub(super) struct Backlog {
     next_consumed: usize,
 }
 
-/// A consumed record that has left the backlog.
+/// A consumed record that was removed from the sink task's queue of pending records, with its conversion error, if any.
 pub(super) struct DequeuedRecord<'a> {
     pub consumed: ConsumedRecord<'a>,
     /// The record's index in the `put`; `None` if a transform has dropped it or its conversion has failed.

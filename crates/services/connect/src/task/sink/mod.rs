@@ -266,7 +266,7 @@ impl Running<'_, '_> {
 
     async fn flush(&mut self, flush: Flush) -> Result<()> {
         if !self.progress.is_all_durable() {
-            // After a failed flush, buffering more records must not count as the end of the outage.
+            // If the flush fails, reset the progress threshold, so that merely buffering more records does not end the sink's outage.
             let durable =
                 self.sink.flush(flush).await.inspect_err(|_| self.throttle.buffered_at_failure = i64::MAX)?;
             self.note_durable(durable);

@@ -112,7 +112,8 @@ impl Progress {
         }
     }
 
-    /// Discards non-durable progress. Returns the durable positions to seek to, for the affected partitions and the `unfinished` ones.
+    /// Forgets the records that the sink has processed but not made durable. Returns the last durable position, for the consumer to seek
+    /// to, of each partition that had such records or is in `unfinished`.
     pub(super) fn rewind(
         &mut self,
         unfinished: &BTreeSet<TopicPartition>,

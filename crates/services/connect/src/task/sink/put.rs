@@ -1,4 +1,4 @@
-//! One `put` within a time budget, and its partial results.
+//! Calls a sink task's `put` with a time budget, and handles a call that accepts only some of the records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

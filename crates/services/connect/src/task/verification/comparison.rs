@@ -23,7 +23,7 @@ const MAX_LISTED_PER_DESTINATION: u64 = 100;
 const MAX_LISTED_KEY_CHARS: usize = 500;
 const NULL: u64 = 0;
 
-/// Pairs of a destination topic or table and a key.
+/// A set of row keys under verification, each with the name of the topic or table that it is written to.
 pub(super) type Keys = HashSet<(Arc<str>, String)>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]

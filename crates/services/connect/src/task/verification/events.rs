@@ -132,7 +132,7 @@ impl Events {
         Ok(unless_invalid(self.effect(&record))?.unwrap_or(Effect::Invalid))
     }
 
-    /// The effect of a connector's change event on a row, after transforms and converters.
+    /// Passes a connector's change event through the transforms and converters, and returns its effect on the database table's row.
     pub(super) async fn of_event(&mut self, event: Record) -> Result<Effect> {
         self.pipeline.read_back(event).await?.map_or(Ok(Effect::None), |record| self.effect(&record))
     }

@@ -117,7 +117,7 @@ impl<'a> Repair<'a> {
         Ok(())
     }
 
-    /// Whether the events, after the transforms and converters, delete this key and do nothing else.
+    /// Whether these change events, after the connector's transforms and converters, delete the row with `key` and have no other effect.
     async fn deletes(&mut self, events: &[Record], key: &str) -> Result<bool> {
         let mut is_deleted = false;
         for event in events {

@@ -60,7 +60,7 @@ async fn topics(job: &Job) -> Result<Vec<String>> {
     Ok(topics.into_iter().map(|topic| topic.name).filter(|name| pattern.is_match(name)).collect())
 }
 
-/// The sink's committed offsets, once they have reached `ends`.
+/// Waits until the sink's consumer group has committed the end offsets `ends`, and returns its committed offsets.
 async fn await_commits(job: &Job, ends: &Offsets) -> Result<Offsets> {
     job.begin("waiting for the tasks to catch up");
     let admin = job.worker.connector_admin(&job.connector)?;

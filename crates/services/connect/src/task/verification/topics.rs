@@ -1,4 +1,4 @@
-//! Reads topics from their start up to end offsets that can be moved, without a consumer group.
+//! Reads topics for verification, without a consumer group, from their beginning to end offsets that the caller can later refresh.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -145,7 +145,7 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
     }
 }
 
-/// The items of an array or a map.
+/// Deserializes the items of an Avro array or map, which are encoded as a sequence of blocks.
 struct Blocks<'a, 'de> {
     plan: &'a Plan,
     input: &'a mut Input<'de>,

@@ -1,4 +1,4 @@
-//! Writes a value by a [`Plan`].
+//! A serde serializer that writes a Rust value as Avro binary, following a precomputed [`Plan`].
 
 use headwater_schema::binary::avro::write_long;
 use serde::ser::{Impossible, Serialize, SerializeMap, SerializeSeq, SerializeStruct, Serializer};

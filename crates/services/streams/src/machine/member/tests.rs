@@ -48,7 +48,7 @@ fn heartbeat_with(member: &mut Member, now_ms: u64, offset: Option<i64>) -> Stre
     }
 }
 
-/// The epoch and the active partitions of the next heartbeat.
+/// Builds the member's next heartbeat, and returns the member epoch and the active tasks' partitions that it reports.
 #[track_caller]
 fn heartbeat(member: &mut Member, now_ms: u64) -> (i32, Vec<i32>) {
     let request = heartbeat_with(member, now_ms, None);

@@ -1,7 +1,7 @@
 //! Fetches that run on an I/O thread, because they would block the other connections of their thread.
 //!
-//! Each partition needs an index lookup and reads some batch headers. That blocks on the disk if they are not in the page cache, and
-//! thousands of partitions take tens of milliseconds in any case.
+//! For each partition, a fetch does an index lookup and reads some batch headers. These reads block on the disk if the data is not in the
+//! page cache, and with thousands of partitions they take tens of milliseconds even if it is.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,8 +1,7 @@
 //! Fetch (key 1), versions 4–18.
 //!
-//! v4 isolation level · v5 log start offset · v7 sessions (KIP-227) · v9 leader epochs · v11 rack · v12 diverging
-//! epochs · v13 topic ids instead of names · v15 replica state · v16 node endpoints · v17 directory ids · v18 high
-//! watermark of the fetcher.
+//! Fetch version 4 adds the isolation level, 5 the log start offset, 7 sessions (KIP-227), 9 leader epochs, 11 the rack, 12 diverging
+//! epochs, 13 topic ids instead of names, 15 the replica state, 16 node endpoints, 17 directory ids, and 18 the fetcher's high watermark.
 //!
 //! A consumer may read from a follower, up to the follower's high watermark. If `replica.selector.class` selects a follower, the leader
 //! returns it as the preferred read replica, without records.
@@ -219,8 +218,9 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
 impl Fetch {
     /// Kafka's rule for responding immediately (`DelayedFetch`): enough bytes, no partitions, an error or a diverging epoch.
     ///
-    /// The available bytes count, not those that fit the response: batches rarely fill a limit exactly, so a fetch with `min_bytes`
-    /// equal to `max_bytes` would wait despite a large backlog. Waiting also adds nothing to a read that ends at a segment boundary.
+    /// `min_bytes` is compared with the bytes available in the logs, not only those that fit into the response: batches rarely fill a
+    /// limit exactly, so a fetch with `min_bytes` equal to `max_bytes` would wait despite a large backlog. A read that ends at a segment
+    /// boundary also completes the fetch, because waiting would add nothing to it.
     fn is_enough(&self, reads: &Reads) -> bool {
         let there = reads.bytes.max(reads.available);
         // Do not complete a fetch with `min_bytes` of 0 while its only records are being downloaded, or its client would spin.

@@ -14,15 +14,17 @@ use crate::machine::fetch_session::{PartitionKey, PartitionRequest};
 
 /// The results of one pass over the partitions, in request order.
 pub(super) struct Reads {
-    /// One result per requested partition.
+    /// The read result of each partition in the Fetch request, in request order.
     pub(super) partitions: Vec<PartitionRead>,
     /// The total size of the records read, in bytes.
     pub(super) bytes: u64,
     /// The readable bytes, whether or not they fit this response, capped per partition at `partition_max_bytes`.
     pub(super) available: u64,
-    /// A partition has more records in a later segment, which this response does not reach.
+    /// Whether some partition has more records in a later segment. A read never spans segments, so the fetch completes instead of waiting
+    /// for more data.
     pub(super) goes_on: bool,
-    /// Whether a partition has an error or a diverging epoch, so that the Fetch response must be sent without waiting.
+    /// Whether a partition has an error, a diverging epoch or a preferred read replica, so that the Fetch response must be sent without
+    /// waiting.
     pub(super) urgent: bool,
     /// Whether a requested partition has nothing to return yet, but has records that become readable after the next disk sync.
     pub(super) unsynced: bool,
@@ -35,7 +37,7 @@ impl Fetch {
     /// blocks a consumer. The others return whole batches or nothing (KIP-74): the Java client treats a lone partial batch as a record
     /// that exceeds its limits, and stops.
     ///
-    /// Ends with [`NotCached`] at the first partition that cannot be read in this `mode`.
+    /// Returns [`NotCached`] at the first partition whose data is not in the page cache, if `mode` forbids waiting for the disk.
     pub(super) fn read(&self, mode: ReadMode, park: Option<&Arc<ParkedFetch>>) -> Result<Reads, NotCached> {
         let mut reads = Reads {
             partitions: Vec::with_capacity(self.wanted.len()),
@@ -123,7 +125,7 @@ impl Fetch {
         self.replica.is_none() && self.answerer.version >= FOLLOWERS_FROM
     }
 
-    /// The replica that the consumer is to read from instead of this one.
+    /// The preferred read replica to which the consumer is redirected (KIP-392), if any.
     fn closest_replica(&self, partition: &Partition, wanted: &PartitionRequest) -> Option<NodeId> {
         partition.closest_replica(self.nearby.as_ref()?, Offset(wanted.fetch_offset))
     }

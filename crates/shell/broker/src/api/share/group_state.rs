@@ -23,10 +23,10 @@ fn each(partitions: &TopicPartitions) -> impl Iterator<Item = (Uuid, i32)> {
 /// The error code of each failed partition, by topic id and partition index.
 type Errors = BTreeMap<(Uuid, i32), ErrorCode>;
 
-/// Initializes the partitions that a heartbeat found without state.
+/// Initializes the share coordinator state of the subscribed partitions for which a share group heartbeat found none.
 ///
-/// In a topic that is new to the group, the first fetch resolves `share.auto.offset.reset`. Further partitions of a known topic
-/// start at 0, because producers write to them before the first fetch (KAFKA-20742).
+/// For a topic that is new to the share group, the start offset stays unset until the first fetch applies `share.auto.offset.reset`.
+/// Partitions added to a known topic start at offset 0, because producers may write to them before the first fetch (KAFKA-20742).
 pub(super) async fn initialize_subscribed(
     broker: &Broker,
     group: &str,

@@ -31,7 +31,8 @@ pub(super) fn lock_duration_ms(broker: &Broker, session: &SessionKey) -> i32 {
 pub(super) struct Acknowledged(Vec<(TopicIdPartition, Result<PendingAcknowledgement, ErrorCode>)>);
 
 impl Acknowledged {
-    /// The error code and message for each partition, once all are committed or have failed.
+    /// Waits until the share acknowledgements of all partitions are committed or have failed, and returns each partition's error code and
+    /// message.
     pub(super) async fn outcomes(self) -> BTreeMap<TopicIdPartition, (ErrorCode, Option<String>)> {
         let mut outcomes = BTreeMap::new();
         for (id, pending) in self.0 {

@@ -1,4 +1,5 @@
-//! Groups whose tombstones exceed `max.message.bytes` of `__consumer_offsets`. Every record has the group's id in its key.
+//! Tests of groups whose tombstones together exceed `max.message.bytes` of `__consumer_offsets`. They use very long group ids, because
+//! every record's key contains the id.
 
 use std::sync::Arc;
 use std::time::Duration;

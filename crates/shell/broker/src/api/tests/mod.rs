@@ -1,6 +1,7 @@
-//! Responses to unauthorized requests.
+//! Tests how each API responds to unauthorized requests.
 //!
-//! The rules are those of `KafkaApis` and `ControllerApis`; [`requests`] has a request for each API.
+//! The expected authorization checks are those of Kafka's `KafkaApis` and `ControllerApis`. [`requests`] has a sample request for each
+//! API.
 
 // `message!` always adds `..Default::default()`, even if all fields are given.
 #![allow(clippy::needless_update)]
@@ -369,7 +370,8 @@ pub(crate) fn creation(name: &str) -> CreateTopicsRequest {
     message!(CreateTopicsRequest { topics: vec![topic], timeout_ms: 1_000 })
 }
 
-/// Everything that a request could have changed: the metadata, the ends of the logs, the offsets of the group.
+/// Returns a text snapshot of everything that a request could change: the topic metadata, the logs' offsets and the test group's
+/// committed offsets.
 async fn state(broker: &Arc<Broker>) -> String {
     let admin = Client::new(broker, Scope::Broker, Authorizer::AllowAll);
     let ends = broker.partitions.all().into_iter().map(|it| (it.name.to_string(), it.extent()));

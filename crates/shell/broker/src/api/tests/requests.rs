@@ -65,7 +65,7 @@ pub(super) struct TestResources {
     pub group: &'static str,
 }
 
-/// One record with this value.
+/// Builds a record batch that contains one record with this value.
 pub(super) fn batch(value: &str) -> Records {
     let mut builder = BatchBuilder::new(BatchOptions::default());
     builder.append(1, None, Some(value.as_bytes()), &[]);

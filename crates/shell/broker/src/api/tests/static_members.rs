@@ -1,4 +1,4 @@
-//! A static member is fenced only by a coordinator that is still the leader.
+//! Tests that a group coordinator fences a static member only if it still leads the group's `__consumer_offsets` partition.
 
 use std::time::Duration;
 

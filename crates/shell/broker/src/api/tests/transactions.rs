@@ -100,7 +100,7 @@ fn idle_ids_expire_even_if_their_names_exceed_one_batch() {
 
 const FOLLOWER: NodeId = NodeId(2);
 
-/// A fetch of a follower that has the whole log.
+/// Sends a follower's Fetch at the log end offset, which tells the leader that the follower has replicated the whole log.
 async fn fetch_as_follower(client: &Client, partition: &Partition) {
     let partitions = vec![message!(FetchPartition { fetch_offset: partition.extent().1.0 })];
     let topics = vec![message!(FetchTopic { topic: TRANSACTIONS_TOPIC.to_owned(), partitions })];

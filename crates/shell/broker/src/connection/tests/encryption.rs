@@ -1,4 +1,5 @@
-//! TLS, with a client whose certificates are in `testdata/tls`. Real clients connect in `conformance/oracles/logins`.
+//! Tests of TLS connections, using a test client with the certificates in `testdata/tls`. Real Kafka clients are tested in
+//! `conformance/oracles/logins`.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -25,11 +26,11 @@ use crate::tls::renewal::{LOOK_EVERY, follow};
 
 const NODE: &str = include_str!("../../../testdata/tls/node.pem");
 const AUTHORITY: &str = include_str!("../../../testdata/tls/authority.pem");
-/// `O=Example, Inc.,CN=alice`, signed by the CA.
+/// A test client certificate with the subject `O=Example, Inc.,CN=alice`, signed by the test CA.
 const ALICE: &str = include_str!("../../../testdata/tls/alice.pem");
 /// A certificate that is signed by the CA but has expired.
 const EXPIRED: &str = include_str!("../../../testdata/tls/expired.pem");
-/// A certificate for alice that is not signed by the CA.
+/// A forged test certificate: it names the user alice, but is not signed by the test CA.
 const MALLORY: &str = include_str!("../../../testdata/tls/mallory.pem");
 
 /// A client of a listener with TLS, and the node's end of the connection.

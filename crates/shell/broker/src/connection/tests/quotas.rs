@@ -31,7 +31,7 @@ async fn create(broker: &Arc<Broker>, names: &[&str]) -> Admin {
     admin
 }
 
-/// Sets a quota; the default entity has no name.
+/// Sets one client quota with AlterClientQuotas. A `name` of `None` selects the default entity of that type.
 async fn set(admin: &Admin, kind: &str, name: Option<&str>, key: &str, value: f64) {
     let part = EntityData { entity_type: kind.to_owned(), entity_name: name.map(str::to_owned) };
     let ops = vec![OpData { key: key.to_owned(), value, remove: false }];

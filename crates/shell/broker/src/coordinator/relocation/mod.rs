@@ -37,7 +37,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// How often to log that relocation is waiting for a transaction.
 const REMINDER: Duration = Duration::from_secs(60);
 
-/// The relocation progress of a loaded partition.
+/// How far a loaded coordinator partition has got in moving records that are stored in the wrong partition for their key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
     /// Coordinator records that are stored in the wrong partition for their key are being moved to the correct one.
@@ -211,7 +211,8 @@ impl<S: CoordinatorService> Loading<'_, S> {
         sync(partition).await
     }
 
-    /// Waits up to `longest` for a transaction marker, and writes it.
+    /// Pauses the coordinator's loading for up to `longest`. If a transaction marker arrives meanwhile, appends it to the partition and
+    /// returns early.
     async fn pause(&mut self, longest: Duration) -> Result<(), LoadError> {
         let deadline = self.runtime.now() + longest;
         while let Ok(message) = self.runtime.timeout_at(deadline, self.messages.recv()).await {

@@ -56,7 +56,7 @@ impl LiveRecords {
         missing.into_iter().map(|(key, it)| (key.clone(), Some(it.value.clone()))).collect()
     }
 
-    /// Tombstones for all collected records.
+    /// Builds a tombstone for each live coordinator record that was collected for relocation to another partition.
     pub(super) fn tombstones(&self) -> Vec<Written> {
         let mut all: Vec<_> = self.live.iter().collect();
         all.sort_by_key(|(_, it)| it.subject.part);

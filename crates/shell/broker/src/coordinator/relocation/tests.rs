@@ -1,4 +1,5 @@
-//! A complete node on the simulated runtime backend, with logs written as earlier builds did.
+//! Tests moving coordinator records to the correct partitions of their internal topic, on a simulated node whose logs are written as
+//! earlier builds wrote them.
 
 use std::sync::Arc;
 use std::time::Duration;

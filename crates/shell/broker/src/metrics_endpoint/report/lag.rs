@@ -78,7 +78,7 @@ fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
     let waits_since = if records == 0 {
         None
     } else if next < offsets.local_start {
-        // A scrape downloads nothing. A remote record is older than the first local one, or else than the local retention.
+        // To avoid a download, estimate the remote record's age from the first local record, or else from `local.retention.ms`.
         let retention_ms = partition.settings().tier.local_retention.ms.max(0);
         timestamp_at(&partition, offsets.local_start).or(Some(now_ms.saturating_sub(retention_ms)))
     } else {

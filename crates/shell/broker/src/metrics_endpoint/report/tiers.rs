@@ -24,7 +24,8 @@ const COUNTERS: [Row; 8] = [
     ("deleteerrors", "Failed attempts to delete a remote segment.", |it| &it.delete_errors),
 ];
 
-/// Only leaders count, so that a sum over all brokers has each partition once.
+/// The names and help texts of the tiered storage gauges. Only leader replicas are counted, so that a sum over all brokers includes each
+/// partition once.
 const GAUGES: [(&str, &str); 5] = [
     ("headwater_tiered_local_bytes", "Bytes on disk"),
     ("kafka_server_brokertopicmetrics_remotelogsizebytes", "Bytes in remote storage"),

@@ -114,7 +114,7 @@ pub async fn start_with(
     if config.roles.controller {
         registration::register_controller(&broker, &config, &bound).await?;
     }
-    // A controller-only node has no partitions, and leaves the directories of a former broker untouched.
+    // Skip this on a controller-only node: it has no partitions, and must not touch directories left by a former broker role.
     if config.roles.broker {
         tasks.0.push(registration::register_broker(&broker, &config, &bound).await?);
         tasks.0.extend(housekeeping::spawn_lazy_syncs(&storage));

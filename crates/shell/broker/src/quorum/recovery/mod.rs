@@ -63,7 +63,8 @@ impl StoredReplica {
         )
     }
 
-    /// Copies the log, and makes this node the only voter.
+    /// Recovers the metadata quorum from this replica: backs up its metadata log, then writes a snapshot in which this node is the only
+    /// voter.
     pub(crate) fn recover(
         &self,
         runtime: &Runtime,

@@ -19,7 +19,7 @@ use crate::quorum::quorum_links::send;
 pub(super) const TIMEOUT_MS: u64 = 10_000;
 const MAX_RESPONSE_BYTES: usize = 1 << 20;
 
-/// The result of probing an address.
+/// Whether a probe during quorum recovery found the expected voter at an address: absent, present or unclear.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Reply {
     /// The address has no process, a node of another cluster, or a node without the voter's data.

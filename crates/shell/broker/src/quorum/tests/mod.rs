@@ -1,4 +1,4 @@
-//! The quorum driver on the simulated runtime backend: starts, crashes, full disks, snapshots.
+//! Tests of the metadata quorum task on the simulated runtime: startup, crashes, full disks and snapshots.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

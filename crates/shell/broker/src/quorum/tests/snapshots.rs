@@ -24,7 +24,7 @@ fn snapshots_by_bytes_and_by_time() {
         runtime.sleep(Duration::from_secs(36_000)).await;
         assert_eq!(count(), by_bytes + 1, "nothing happened, nothing is written");
     });
-    // The newest snapshot holds the complete state, so the log may even be missing.
+    // Check that the newest metadata snapshot is valid, and that a restarted node has the last configuration change.
     let newest = *storage::list_snapshots(&disk).expect("listed").last().expect("one");
     let loaded = storage::read_snapshot(&disk, newest).expect("valid");
     assert_eq!(loaded.header.kraft_version, Some(1));
@@ -66,7 +66,7 @@ fn retention_moves_the_start_and_the_next_start_needs_the_snapshot() {
         open(&runtime, small()).await.expect("starts").handle.image()
     });
     assert!(after.same_content(&before));
-    // Without a usable snapshot the node must not start as if it were empty.
+    // Corrupt all snapshots, and check that the node then refuses to start instead of starting with empty metadata.
     for id in storage::list_snapshots(&disk).expect("listed") {
         damage(&disk, &id.file_name());
     }

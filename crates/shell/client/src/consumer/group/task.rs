@@ -85,7 +85,8 @@ async fn leave(core: Rc<Core>, leave_request: LeaveRequest) {
     }
 }
 
-/// Applies the effect of a response, and wakes the heartbeat task and waiting polls.
+/// Acts on a group coordinator's response by discarding the cached coordinator or queuing an error for the application, if required. Then
+/// wakes the heartbeat task and waiting polls.
 pub(super) fn after(core: &Core, group: &Group, effect: Option<Effect>) {
     match effect {
         Some(Effect::FindCoordinator) => {

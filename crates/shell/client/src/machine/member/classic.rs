@@ -52,7 +52,7 @@ pub struct Settings {
     pub heartbeat_ms: u64,
     /// `max.poll.interval.ms`, which is also the rebalance timeout.
     pub max_poll_interval_ms: u64,
-    /// `retry.backoff.ms`, `retry.backoff.max.ms`.
+    /// The back-off between retries of failed group requests, from `retry.backoff.ms` up to `retry.backoff.max.ms`.
     pub backoff: Backoff,
 }
 
@@ -79,7 +79,7 @@ pub enum State {
     Failed,
 }
 
-/// A request to send.
+/// A request that the classic group member needs its caller to send: JoinGroup, SyncGroup, Heartbeat or a partition count lookup.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Ask {
     /// Send JoinGroup, and pass the response to [`ClassicMember::joined`].
@@ -92,7 +92,7 @@ pub enum Ask {
     Heartbeat(HeartbeatRequest),
 }
 
-/// The heartbeat task's next action.
+/// What the heartbeat task must do next for a classic group member: wait, send a request, or leave the group.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Due {
     /// No request is due until the member's state changes.
@@ -231,7 +231,8 @@ impl ClassicMember {
         self.last_poll_ms = self.last_poll_ms.max(now_ms);
     }
 
-    /// The next step of a poll, given the owned partitions.
+    /// Records a poll by the application, and returns the rebalance work that it must do with its `owned` partitions, such as revoking or
+    /// assigning.
     pub fn polled(&mut self, now_ms: u64, owned: &[TopicPartition]) -> Todo {
         self.touched(now_ms);
         if self.losing {

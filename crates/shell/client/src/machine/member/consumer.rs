@@ -194,7 +194,7 @@ impl ConsumerMember {
         self.last_poll_ms = self.last_poll_ms.max(now_ms);
     }
 
-    /// The next step of a poll. `name` resolves a topic id.
+    /// Records that the application has polled, and returns the rebalance step that the poll must run next. `name` resolves a topic id.
     pub fn polled(&mut self, now_ms: u64, name: impl Fn(Uuid) -> Option<String>) -> Todo {
         self.touched(now_ms);
         if self.losing {

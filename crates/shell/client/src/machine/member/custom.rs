@@ -93,10 +93,10 @@ pub(crate) enum GroupResponse {
     Heartbeat(Result<i16>),
 }
 
-/// The driver's next action.
+/// What the group member's background task must do next: wait, or send a request to the coordinator.
 #[derive(Debug)]
 pub(crate) enum Action {
-    /// Wait until this time, or until the state changes.
+    /// The group member has nothing to do until its state changes or the given time, if any, is reached.
     Wait(Option<u64>),
     /// Send this request, and pass its sequence number back with the response so that stale responses can be ignored.
     Send(u64, GroupRequest),
@@ -171,7 +171,7 @@ impl CustomMember {
         None
     }
 
-    /// Whether [`CustomMember::next_event`] would return something or begin to join.
+    /// Whether [`CustomMember::next_event`] has work to do: an event or error to return, or a group join to start.
     pub(crate) fn has_news(&self) -> bool {
         let is_idle = match self.group.phase() {
             Phase::Stable => !self.group.needs_rejoin(),

@@ -22,7 +22,7 @@ pub(super) struct LocalAssignment {
 }
 
 impl LocalAssignment {
-    /// No assignment yet.
+    /// The initial value, before the member has received an assignment from the coordinator.
     pub(super) const NONE: LocalAssignment = LocalAssignment { number: -1, partitions: Partitions::new() };
 
     /// The new target assignment; `None` if it is unchanged.
@@ -31,7 +31,7 @@ impl LocalAssignment {
         (!known).then(|| LocalAssignment { number: self.number + 1, partitions })
     }
 
-    /// The same assignment with only a part of its partitions.
+    /// Returns an assignment that has this one's sequence number but only the given subset of its partitions.
     pub(super) fn part(&self, partitions: Partitions) -> LocalAssignment {
         LocalAssignment { number: self.number, partitions }
     }

@@ -16,18 +16,18 @@ use crate::error::Error;
 pub enum Todo {
     /// No step is due.
     Nothing,
-    /// Drop all partitions, which may have new owners, then call `released`.
+    /// The poll must drop all assigned partitions, which other members may already own, and then report that by calling `released`.
     Lose,
     /// Revoke the partitions that are not in this list, commit their offsets, then call `revoked` with this variant's `u64`.
     Revoke(u64, Vec<TopicPartition>),
-    /// Apply this assignment, then call `assigned`.
+    /// The consumer must adopt these partitions as its assignment, then call `assigned` on the group member's state machine.
     Assign(Vec<TopicPartition>),
 }
 
 /// A side effect of a response, for the caller to apply.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
-    /// Look up the coordinator again.
+    /// The caller must discover the group coordinator again with FindCoordinator.
     FindCoordinator,
     /// Fail the next poll with this error.
     Tell(Error),

@@ -51,14 +51,14 @@ pub(super) enum Phase {
     Failed,
 }
 
-/// The time at which a response is handled, and a random number for the back-off.
+/// The inputs for handling a coordinator response: the current time, and a random number for back-off jitter.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ResponseContext {
     pub(crate) now_ms: u64,
     pub(crate) random: u64,
 }
 
-/// The state of one member.
+/// The client-side state machine of one classic group member, which sequences its JoinGroup, SyncGroup and Heartbeat requests.
 #[derive(Debug)]
 pub(super) struct Rebalancer {
     settings: MemberSettings,
@@ -147,7 +147,7 @@ impl Rebalancer {
         (self.phase, self.in_flight, self.assignments) = (Phase::Syncing, None, assignments);
     }
 
-    /// Forgets the generation, and the request in flight.
+    /// Enters `phase`, and discards the group generation, the JoinGroup response and the in-flight request.
     pub(super) fn reset(&mut self, phase: Phase) {
         (self.phase, self.generation, self.join_response, self.in_flight) = (phase, -1, None, None);
         self.last_number += 1;

@@ -47,7 +47,7 @@ pub enum Verdict {
     },
 }
 
-/// A completed batch.
+/// A producer batch whose delivery has succeeded or finally failed, with the result to report for its records.
 #[derive(Debug)]
 pub struct Settled<T> {
     /// The batch's topic.

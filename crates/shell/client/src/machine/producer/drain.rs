@@ -17,7 +17,7 @@ pub struct Ready {
     pub partition: i32,
 }
 
-/// A batch to send.
+/// An encoded record batch that is ready for a Produce request, with its partition and the id under which its outcome is reported.
 #[derive(Clone, Debug)]
 pub struct Sent {
     /// The batch's topic.
@@ -35,7 +35,7 @@ pub struct Sent {
 struct ReadinessInputs {
     now_ms: u64,
     flush_before: u64,
-    /// A send is waiting for buffer memory, so `linger.ms` is ignored.
+    /// Whether a send is blocked on `buffer.memory`. If so, batches are ready without waiting for `linger.ms`.
     hurry: bool,
     identity: Option<Identity>,
     limits: Limits,

@@ -13,8 +13,8 @@
 //! overtakes it. Sequence numbers have no gaps. When that cannot be guaranteed (a batch with an unknown outcome, a broker that has lost
 //! the producer's state), the epoch is bumped and the partition restarts at sequence 0 (KIP-360).
 //!
-//! A batch's bytes are shared with the connections that send them and are immutable meanwhile. A new sequence number is written to a
-//! copy.
+//! A batch's bytes are immutable while a connection is sending them. If the batch needs a new sequence number meanwhile, it is copied
+//! first.
 
 mod answer;
 mod drain;
@@ -40,7 +40,7 @@ pub struct Limits {
     pub linger_ms: u64,
     /// `max.in.flight.requests.per.connection`.
     pub max_in_flight: usize,
-    /// `retries`.
+    /// The maximum number of times that a failed batch is resent (the producer setting `retries`).
     pub retries: u32,
     /// `delivery.timeout.ms`.
     pub delivery_timeout_ms: u64,
@@ -83,7 +83,7 @@ struct Batch<T> {
     attempts: u32,
     retry_at_ms: u64,
     stamp: Option<BatchSequence>,
-    /// Whether an attempt ended with an unknown outcome.
+    /// Whether the broker may have written this batch, because a send attempt ended with an unknown outcome.
     may_be_written: bool,
     /// Why the last attempt failed.
     last_error: Option<Error>,
@@ -125,7 +125,7 @@ struct Queue<T> {
     gap: bool,
     /// A batch's outcome is unknown. No sequence numbers are assigned until the responses for later batches resolve it.
     unresolved: bool,
-    /// Restart at sequence 0 with the current producer id and epoch once nothing is in flight.
+    /// Whether the partition's sequence numbers must restart at 0, with the current producer id and epoch, once no batch is in flight.
     restart: bool,
 }
 
@@ -147,8 +147,8 @@ impl<T> Default for Queue<T> {
 }
 
 impl<T> Queue<T> {
-    /// The candidates for the oldest batch. Waiting batches are in creation order, so only the first is included: there may be
-    /// thousands, and the sender calls this on every iteration.
+    /// The batches that could be the partition's oldest: the first waiting batch, those in flight, and the open one. Later waiting
+    /// batches are newer and are skipped, because there may be thousands and the sender calls this on every iteration.
     fn oldest(&self) -> impl Iterator<Item = &Batch<T>> {
         self.waiting.front().into_iter().chain(&self.in_flight).chain(&self.open)
     }
@@ -177,7 +177,7 @@ pub fn size_of(key: Option<&[u8]>, value: Option<&[u8]>, headers: &[Header<'_>])
     BATCH_OVERHEAD + RECORD_OVERHEAD + with_length(key) + with_length(value) + headers
 }
 
-/// The size of length-prefixed bytes. Null is encoded as length −1.
+/// The encoded size of a record's key, value or header field, including its varint length prefix. Null takes one byte, for length −1.
 fn with_length(bytes: Option<&[u8]>) -> usize {
     bytes.map_or(1, |bytes| varint_size(bytes.len()) + bytes.len())
 }
@@ -213,7 +213,7 @@ pub struct Appended {
     pub notable: bool,
     /// A batch became full and is ready to send.
     pub full: bool,
-    /// By how many bytes the partition's batches grew.
+    /// The number of bytes that the append added to the partition's buffered batches.
     pub bytes: usize,
     /// Whether the batch accepts more records.
     pub open: bool,
@@ -236,7 +236,7 @@ impl<T> ProducerMachine<T> {
         }
     }
 
-    /// A transactional producer. A batch that would need an epoch bump fails.
+    /// Creates the state machine for a transactional producer, which fails a batch rather than bump the producer epoch to retry it.
     #[must_use]
     pub fn transactional(limits: Limits) -> ProducerMachine<T> {
         ProducerMachine { transactional: true, ..ProducerMachine::new(limits) }

@@ -27,7 +27,7 @@ struct Log {
     records: Vec<u64>,
     epoch: Option<i16>,
     next_sequence: i32,
-    /// First sequence, count and offset of the last batches.
+    /// The base sequence, record count and base offset of each recent batch, for duplicate detection.
     recent: Vec<(i32, i32, i64)>,
 }
 
@@ -321,7 +321,8 @@ fn an_expired_batch_reports_whether_it_may_have_been_written() {
     assert_eq!((next.producer_epoch.0, next.base_sequence), (1, 0));
 }
 
-/// Checks that every acknowledged record is written once, at its offset and in order. The broker keeps its producer state.
+/// Runs the producer through one seeded sequence of sends and connection failures, against a mock broker that never loses producer state.
+/// Checks that each acknowledged record is written once, in order, at its reported offset.
 fn round(seed: u64) {
     let mut random = Random::new(seed);
     let rules = Limits { delivery_timeout_ms: if random.chance(2) { 400 } else { 1 << 40 }, ..limits() };

@@ -23,7 +23,7 @@ pub(crate) struct ShareMember {
     rack: Option<String>,
     epoch: i32,
     topics: Vec<String>,
-    /// The subscription in the last heartbeat, unless that failed.
+    /// The subscribed topics sent in the last heartbeat; `None` if that heartbeat failed or none was sent yet.
     sent_topics: Option<Vec<String>>,
     assignment: BTreeSet<TopicIdPartition>,
     next_heartbeat_ms: u64,

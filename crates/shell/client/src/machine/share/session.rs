@@ -1,4 +1,5 @@
-//! A share session with one broker. One request is in flight at a time, since ShareFetch and ShareAcknowledge count the same epoch.
+//! A share session with one broker. Only one request is in flight at a time, because ShareFetch and ShareAcknowledge both increment the
+//! same session epoch.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
@@ -57,7 +58,7 @@ impl<T> Acknowledgements<T> {
     }
 }
 
-/// The session's part of a ShareFetch or ShareAcknowledge request.
+/// The share session fields of a ShareFetch or ShareAcknowledge request: the epoch, added and forgotten partitions, and acknowledgements.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct SessionRequest {
     pub is_fetch: bool,

@@ -63,7 +63,7 @@ struct Progress {
     /// How many reads have failed, and the last error.
     failures: u64,
     last_error: Option<Error>,
-    /// Why the log has stopped.
+    /// The error that has permanently stopped the reading of the topic, if any.
     fatal: Option<Error>,
 }
 
@@ -198,7 +198,7 @@ impl Log {
     }
 }
 
-/// Topic lookup and verification.
+/// Methods that look up the log's topic, and verify its id, partition count and cleanup policy.
 impl Log {
     /// Looks the topic up, verifies it when it is new, and assigns its partitions to the consumer.
     async fn refresh_topic(&self, must_exist: bool, deadline: Tick) -> Result<Option<TopicInfo>> {
@@ -236,7 +236,7 @@ impl Log {
     }
 }
 
-/// The task that follows the topic.
+/// The background task that continuously consumes the topic and passes each record to the application's callback.
 impl Log {
     async fn follow(&self, mut apply: Apply) {
         self.wait_for_topic().await;

@@ -55,7 +55,8 @@ impl TopicSpec {
         admin.cluster.attempts("metadata", deadline, attempt).await
     }
 
-    /// Creates the topic; another client may have been faster. The metadata must have been fetched before.
+    /// Creates the topic, and also succeeds if another client created it first. The cluster metadata must already be fetched, because the
+    /// default replication factor depends on the broker count.
     pub(super) async fn create(&self, admin: &Admin) -> Result<()> {
         let brokers = admin.cluster.inner.metadata.borrow().brokers().count();
         let topic = NewTopic {

@@ -1,4 +1,4 @@
-//! Transactional writes to a log: atomic, and by one writer at a time.
+//! Writes to a compacted state topic in Kafka transactions, so that each write is atomic and a new writer fences the previous one.
 
 use std::rc::Rc;
 

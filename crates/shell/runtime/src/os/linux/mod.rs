@@ -60,7 +60,8 @@ impl Calls for Linux {
         }
     }
 
-    /// `PR_SET_PDEATHSIG` is unsuitable: it fires when the parent *thread* exits, and test runners often spawn from short-lived threads.
+    /// Returns a function that waits on a pidfd until the parent process exits. `PR_SET_PDEATHSIG` is unsuitable: it fires when the
+    /// parent *thread* exits, and test runners often spawn from short-lived threads.
     fn watch_parent(&self, parent: Pid) -> io::Result<WaitForExit> {
         let watched = pidfd_open(parent, PidfdFlags::empty())?;
         Ok(Box::new(

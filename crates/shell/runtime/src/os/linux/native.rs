@@ -1,4 +1,4 @@
-//! The Linux versions of the functions for which POSIX has no call.
+//! Linux implementations of the operating system functions that POSIX does not standardize.
 
 use std::fs::{self, File};
 use std::io;

@@ -63,7 +63,7 @@ fn probe(file: FileRef<'_>, position: u64) -> Option<bool> {
 enum NowaitRead {
     Bytes(usize),
     End,
-    /// Not cached, or failed: a blocking read is needed.
+    /// The data is not in the page cache, or the non-blocking read failed. A blocking read is needed.
     Cold,
     /// The kernel or the file system does not support non-blocking reads.
     Unknown,

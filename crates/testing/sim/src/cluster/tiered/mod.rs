@@ -1,5 +1,5 @@
-//! Adds tiered topics and a faulty object store to a cluster seed. These choices have their own generator, so the seed keeps its
-//! nodes, clients and kinds of faults.
+//! Adds tiered topics and a faulty object store to a cluster simulation. They are chosen with a separate random generator, so that a seed
+//! still produces the same nodes, clients and kinds of faults.
 
 pub(super) mod remote_logs;
 pub(super) mod watch;
@@ -42,7 +42,7 @@ fn extend_plan(plan: &mut Plan, random: &mut Random) {
     set("follower.fetch.last.tiered.offset.enable", &random.chance(3));
     set("headwater.remote.cache.bytes", &random.pick(&[48_000, 128_000]));
     set("headwater.remote.request.timeout.ms", &500);
-    // The log whose syncs are ignored must stay in one segment.
+    // Leave the first topic untiered if a disk may ignore fsyncs: that fault needs the topic's log to stay in one segment.
     let first = usize::from(plan.faults.contains(&Fault::LyingDisk));
     if plan.topics.len() == first {
         plan.topics.push(NewTopic { name: "steady1".to_owned(), partitions: 1, ..plan.topics[0].clone() });
@@ -58,9 +58,9 @@ fn extend_plan(plan: &mut Plan, random: &mut Random) {
 }
 
 fn enable_tiering(NewTopic { configs, .. }: &mut NewTopic, random: &mut Random) {
-    // A small index would close a segment after every few batches.
+    // Use the default index size, because a small index would roll the segment after every few batches.
     configs.remove("segment.index.bytes");
-    // Records must outlive their local copy.
+    // Raise the total retention limits, so that records stay in remote storage after their local copy is deleted.
     configs.entry("retention.ms".to_owned()).and_modify(|it| *it = random.between(2_000, 6_000).to_string());
     configs
         .entry("retention.bytes".to_owned())
@@ -84,7 +84,7 @@ pub(super) struct StoreOutages {
 }
 
 impl StoreOutages {
-    /// `None` if the plan has no store.
+    /// Starts a task that alternates between injecting object store faults and clearing them; `None` if the scenario has no object store.
     pub(super) fn begin(world: &mut World) -> Option<Self> {
         let (store, faults) = world.store.clone().zip(world.plan.store_faults.clone())?;
         let (client, faulty, mut random) =

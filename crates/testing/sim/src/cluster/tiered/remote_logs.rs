@@ -21,7 +21,8 @@ use crate::cluster::world::{Abort, World};
 use crate::invariants::Violation;
 use crate::store::Bucket;
 
-/// Waits until copying has caught up, and verifies the objects. Does nothing if the plan has no store.
+/// Waits until uploads to remote storage have caught up, and verifies each remote segment against the committed batches. Does nothing if
+/// the scenario has no object store.
 pub(in crate::cluster) async fn check(world: &mut World) -> Result<(), Abort> {
     let Some(store) = world.store.clone() else { return Ok(()) };
     world.until(|world| differences(&world.servers)).await?;

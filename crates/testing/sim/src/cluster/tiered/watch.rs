@@ -108,7 +108,7 @@ fn check_retention(
             .since(requested)
             .take_while(|it| it.end <= start)
             .all(|it| it.max_timestamp + ms <= world.tiers.now_ms),
-        // Uncommitted records count towards the size, and the size of overlapping remote segments is an estimate.
+        // Check size retention loosely: uncommitted records also count, and the size of overlapping remote segments is an estimate.
         Retention::Bytes(bytes) => {
             let uncommitted = (end - ledger.last().map_or(start, |it| it.end)).max(0) as u64;
             ledger.since(start).map(|it| it.bytes).sum::<u64>() + uncommitted * MAX_RECORD_BYTES >= bytes / 2

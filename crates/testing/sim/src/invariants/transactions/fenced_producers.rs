@@ -1,4 +1,4 @@
-//! A fenced producer can no longer write.
+//! Checks the invariant that no request of a transactional producer is accepted after the producer has been fenced.
 
 use super::FEW;
 use crate::history::History;

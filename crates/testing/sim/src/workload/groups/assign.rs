@@ -19,7 +19,7 @@ fn encoded<M: Message>(message: &M) -> Vec<u8> {
     writer.into_bytes()
 }
 
-/// A member's metadata.
+/// Encodes a subscription to `topics` as the member metadata of a JoinGroup request.
 pub(super) fn subscription(topics: Vec<String>) -> Vec<u8> {
     encoded(&ConsumerProtocolSubscription { topics, ..ConsumerProtocolSubscription::default() })
 }
@@ -69,7 +69,7 @@ pub(super) fn given(bytes: &[u8], topics: &[Topic]) -> Option<Vec<PartitionId>> 
     let assignment = ConsumerProtocolAssignment::decode_message(&mut reader, VERSION).ok()?;
     let mut places = Vec::new();
     for given in assignment.assigned_partitions {
-        // Ignore deleted topics.
+        // Leave out assigned partitions whose topic has been deleted.
         let Some(topic) = topics.iter().find(|topic| topic.name == given.topic) else { continue };
         places.extend(
             given.partitions.iter().map(|partition| PartitionId { topic: topic.id, partition: *partition }),

@@ -285,7 +285,7 @@ impl Member {
         self.group.topics.borrow().iter().map(|topic| 1_000 + topic.partitions as usize).sum()
     }
 
-    /// Resumes from the committed offsets.
+    /// Fetches the group's committed offsets and makes them the member's positions. Returns false if OffsetFetch returns an error.
     async fn begin(&mut self, connection: &mut Connection, places: &[PartitionId]) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
         let fetched =

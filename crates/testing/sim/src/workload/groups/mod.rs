@@ -27,7 +27,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long members keep working before the group is checked for stability.
 const WORK: Duration = Duration::from_millis(60);
 
-/// The parameters of a group.
+/// The parameters of a simulated consumer group: its size, timeouts and protocol, and how often its members stall or leave.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The group's number, from which its names are derived.
@@ -50,7 +50,7 @@ pub struct Plan {
     pub modern: bool,
     /// Members switch between the two protocols, so that the group is mixed and migrates in both directions.
     pub mixed: bool,
-    /// The leader gives a partition to two members. A planted bug.
+    /// Injects a bug: the group leader assigns the same partition to two members.
     pub assigns_twice: bool,
 }
 
@@ -123,7 +123,8 @@ impl Group {
         }
     }
 
-    /// The partitions in `places` that were assigned to other members after this member got them and by the time `asked`.
+    /// Finds the partitions in `places` that were assigned to another member after member `number` got them, and no later than the time
+    /// `asked`. Returns each with the other member's number.
     pub(crate) fn given_away(
         &self,
         number: u64,
@@ -164,7 +165,8 @@ impl Group {
     }
 }
 
-/// Runs a group until `switch` stops it and it has stabilized. Topics that remain are added to `kept`.
+/// Runs a simulated consumer group until the workload is stopped and the group has stabilized. Its topics that still exist are added to
+/// `kept`.
 ///
 /// `offsets_topic` is set if `__consumer_offsets` is created explicitly instead of by the first FindCoordinator.
 pub async fn group(
@@ -257,7 +259,8 @@ fn start_members(
     (0..plan.members).map(start).collect()
 }
 
-/// Runs a member that picks a random protocol each time it returns after leaving, crashing or disconnecting.
+/// Runs a group member that randomly picks the classic or the consumer protocol each time it rejoins after leaving, crashing or
+/// disconnecting.
 async fn speaks_both(client: Client, plan: Plan, switch: Switch, group: Rc<Group>, number: u64) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut commits = 0;

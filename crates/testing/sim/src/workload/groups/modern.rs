@@ -93,7 +93,7 @@ impl Member {
         self.epoch = JOINS;
     }
 
-    /// Runs the member, reconnecting after failures, until it is released.
+    /// Runs the simulated group member, reconnecting after failures, until the simulation ends or tells the group's members to stop.
     pub(super) async fn run(mut self) {
         while self.switch.stage() != Stage::Over && !self.group.released.get() {
             if let Err(lost) = self.session().await {
@@ -103,7 +103,8 @@ impl Member {
         }
     }
 
-    /// Runs the member for one connection. Continues the commit counter from `commits` and returns its new value.
+    /// Runs a simulated group member until its connection ends. Takes the number of offset commits made so far, and returns the updated
+    /// number.
     pub(super) async fn visit(mut self, commits: u64) -> u64 {
         self.commits = commits;
         let ended = self.session().await;

@@ -1,4 +1,4 @@
-//! Groups and offsets as an administrator sees them at the end.
+//! At the end of a simulation, lists all groups and fetches their committed offsets as an admin client would, for the invariant checks.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

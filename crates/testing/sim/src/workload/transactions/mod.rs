@@ -79,7 +79,7 @@ fn transaction_topic(random: &mut Random) -> NewTopic {
     NewTopic { name: "__transaction_state".to_owned(), partitions: 1 + random.below(3) as i32, configs }
 }
 
-/// Runs transactions until `switch` stops them. Sets `written` to the topic that they write to.
+/// Runs transactional producers and their readers until the workload is stopped. Sets `written` to the topic that they write to.
 pub async fn transactions(client: Client, switch: Switch, plan: Plan, written: Rc<RefCell<Option<Topic>>>) {
     for topic in &plan.internal_topics {
         if create(&client, &switch, topic).await.is_none() {

@@ -137,7 +137,8 @@ impl Producer {
         }
     }
 
-    /// Runs transactions until the switch signals a stop. The last one may stay open; no other producer will end it.
+    /// Runs transactions until the workload is stopped or `MAX_TRANSACTIONS` is reached. The last transaction may stay open; no other
+    /// producer will end it.
     pub(super) async fn run(mut self) {
         let mut made = 0;
         while self.switch.stage() == Stage::Running && made < MAX_TRANSACTIONS {
@@ -331,7 +332,7 @@ impl Producer {
             || self.initializations != asked
     }
 
-    /// Commits or aborts.
+    /// Sends EndTxn to commit or abort transaction `number`.
     async fn end(&mut self, number: u32, mut committed: bool) -> Result<(), Ended> {
         if committed {
             self.set_outcome(number, Outcome::Unknown);

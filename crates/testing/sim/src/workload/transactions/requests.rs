@@ -27,7 +27,7 @@ pub(super) fn group(id: u32) -> String {
     format!("consumed{id}")
 }
 
-/// Looks for a coordinator; true if there is one.
+/// Sends FindCoordinator for `key`, and returns whether a coordinator was found.
 pub(super) async fn find(connection: &mut Connection, key_type: i8, key: String) -> Result<bool, Lost> {
     let request =
         FindCoordinatorRequest { coordinator_keys: vec![key], key_type, ..FindCoordinatorRequest::default() };

@@ -22,7 +22,7 @@ use crate::lost_logs::Cluster;
 use crate::three::{TOPIC, ThreeNodes};
 
 pub const BATCH_BYTES: i64 = 170;
-/// The records of a filled topic: five remote segments, and a local one.
+/// The range of record numbers that the fixture produces to its topic: enough for five remote segments and one local one.
 pub const FILLED: Range<i64> = 0..55;
 pub const TASK_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -44,7 +44,7 @@ pub fn partition() -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
 }
 
-/// The offset and the number of each record.
+/// Decodes fetched batches, and returns each record's offset with the serial number that the test stored in its value.
 pub fn numbers(records: &Records) -> Vec<(i64, i64)> {
     let Records::Bytes(bytes) = records else { return Vec::new() };
     let (mut found, mut scratch, mut space) = (Vec::new(), Scratch::new(), Vec::new());
@@ -180,7 +180,7 @@ impl Tiered {
         assert_eq!(self.try_produce(topic, number, value_bytes, BatchOptions::default()).0, ErrorCode::None);
     }
 
-    /// Returns the response's error and base offset.
+    /// Produces one record with acks=all, without retries, and returns the response's error code and base offset.
     pub fn try_produce(
         &self,
         topic: &str,
@@ -240,7 +240,7 @@ impl Tiered {
         panic!("no result, and the error {:?}", attempt().0)
     }
 
-    /// The result of ListOffsets.
+    /// Sends ListOffsets for `timestamp` to partition 0 of `topic`, with retries, and returns the offset.
     pub fn offset(&self, topic: &str, timestamp: i64) -> i64 {
         self.retry(|| {
             let partitions = vec![list::ListOffsetsPartition { timestamp, ..Default::default() }];
@@ -279,7 +279,7 @@ impl Tiered {
         self.three.until(|_| nodes.iter().all(|id| local_start(id) == Some(offset)));
     }
 
-    /// The start offset in the key of each of a topic's objects.
+    /// Lists a topic's objects in the simulated remote store, and returns the segment start offset from each object's key.
     pub fn objects(&self, topic: &str) -> Vec<i64> {
         self.three.store.with_bucket(|bucket| {
             let keys = bucket.objects.keys().filter(|key| key.starts_with(&format!("{topic}-")));

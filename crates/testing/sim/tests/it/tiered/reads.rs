@@ -1,4 +1,4 @@
-//! Fetch and ListOffsets over both tiers.
+//! Tests of Fetch and ListOffsets on partitions that have records in both local and remote storage.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ fn a_hanging_store_delays_neither_produce_nor_local_reads() {
     tiered.create_topic("local", &[2, 1], &[]);
     tiered.produce("local", [7]);
     store.inject(&[StoreFault::Hang], 1, "");
-    // Node 1 waits for the store in the fetcher that also replicates the other topic.
+    // Add node 1 as a replica. It waits for the hung object store, which must not stall its fetches of the topic `local`.
     tiered.reassign(&[2, 3, 1]);
     for number in 55..85 {
         sim.run_for(TASK_INTERVAL / 2);

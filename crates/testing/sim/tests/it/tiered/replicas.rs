@@ -1,4 +1,4 @@
-//! Replicas that are added, moved, damaged or elected uncleanly.
+//! Tests tiered storage with replicas that are added, moved, damaged or elected uncleanly.
 
 use headwater_base::{ErrorCode, ProducerEpoch, ProducerId};
 use headwater_log::dir::remove_folder;

@@ -24,7 +24,8 @@ fn all_invariants_hold() {
     assert!(2 * sums.with_remote_reads > seeds && sums.counts.store_faults > seeds);
 }
 
-/// Searches short seeds with one tiered partition, and one kind of fault each for the nodes and the store.
+/// Asserts that `invariant` detects the injected `bug` in short simulation runs with one tiered partition, one kind of node fault and one
+/// kind of object store fault.
 fn finds(invariant: &str, bug: PlantedBug, faults: (Fault, StoreFault), change: fn(&mut Plan)) {
     finds_with(&[invariant], bug, |seed, planted| {
         run_tiered(seed, |plan| {

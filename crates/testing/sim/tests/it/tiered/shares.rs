@@ -1,4 +1,4 @@
-//! Share groups read from remote storage.
+//! Tests share groups that consume records from remote storage.
 
 use std::cell::Cell;
 
@@ -48,7 +48,7 @@ fn acknowledge(&(offset, _): &(i64, i64)) -> AcknowledgementBatch {
 #[test]
 fn remote_records_are_delivered_and_copied_into_dead_letters() {
     let tiered = Tiered::new(&[2], 1);
-    // The records exceed the cache, so the rejected ones are downloaded again.
+    // Produce more data than the remote read cache holds, so that dead-lettering must download the rejected records again.
     FILLED.for_each(|number| tiered.produce_sized(TOPIC, number, 750));
     tiered.await_local_start(&[2], 54);
     tiered.create_topic(DEAD_LETTERS, &[3], &[("errors.deadletterqueue.group.enable", "true")]);

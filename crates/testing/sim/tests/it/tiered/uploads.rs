@@ -1,4 +1,4 @@
-//! Uploads that fail and are retried.
+//! Tests of segment uploads to remote storage that fail and are retried.
 
 use std::time::Duration;
 
@@ -48,7 +48,7 @@ fn a_late_write_of_a_failed_attempt_does_not_damage_the_finished_copy() {
     store.inject(&[StoreFault::LateRequest], 1, ".indexes");
     tiered.produce(TOPIC, 55..65);
     tiered.three.until(|_| store.injected() >= 5);
-    // The new log start offset changes the size of the leader epochs in the next attempt's indexes.
+    // Advance the log start offset, so that the retried upload has a leader epoch index of a different size.
     tiered.delete_records(15);
     store.heal();
     tiered.await_local_start(&[2], 60);

@@ -30,7 +30,7 @@ const FOR_ONE_LISTENER: &[&str] = &[
 /// Listener-prefixed settings that can be set cluster-wide.
 const FOR_ALL_BROKERS: &[&str] = &["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
-/// Numbers of threads, which may not change by more than a factor of two at a time.
+/// The thread count settings. One dynamic update may at most double or halve each of them.
 const THREADS: &[&str] = &[
     "num.io.threads",
     "num.replica.fetchers",
@@ -50,7 +50,7 @@ pub struct BrokerChange<'a> {
     pub file: &'a NodeConfig,
     /// The current effective configuration.
     pub current: &'a NodeConfig,
-    /// All entries of the resource after the change.
+    /// All dynamic settings that the altered broker resource has after the change.
     pub entries: &'a Entries,
     /// Whether the configuration change targets a single broker instead of the cluster-wide default.
     pub of_one: bool,

@@ -30,7 +30,7 @@ pub struct GroupValues {
 pub struct BoundedValue {
     /// The value for groups without an override.
     pub default: i32,
-    /// The minimum that a group may set.
+    /// The lowest value that a per-group override of this setting may have.
     pub min: i32,
     /// The maximum that a group may set.
     pub max: i32,

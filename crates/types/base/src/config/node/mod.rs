@@ -270,7 +270,7 @@ impl NodeConfig {
         TopicConfigValues::of(overrides, &|name| self.value(name))
     }
 
-    /// The limits of one listener alone.
+    /// Returns the connection limits configured specifically for this listener, without the node-wide limits.
     #[must_use]
     pub fn listener_limits(&self, listener: &str) -> ListenerLimits {
         self.listener_limits.get(&listener.to_lowercase()).copied().unwrap_or(ListenerLimits::NONE)

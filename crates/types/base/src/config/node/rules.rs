@@ -170,7 +170,7 @@ pub(super) fn connections(values: &Values) -> Result<Vec<(String, u32)>, ConfigE
     Ok(overrides)
 }
 
-/// Limits for single addresses: `host:count` between commas (`Csv.parseCsvMap`).
+/// Parses `max.connections.per.ip.overrides`, a comma-separated list of `host:count` connection limits (Kafka's `Csv.parseCsvMap`).
 pub(super) fn overrides(values: &Values) -> Result<Vec<(String, u32)>, ConfigError> {
     const OVERRIDES: &str = "max.connections.per.ip.overrides";
     let text = values.text(OVERRIDES);

@@ -12,7 +12,7 @@ const TIMEOUT_MS: u64 = 10_000;
 /// The target of an OAuth endpoint URL: a local file or an identity provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Endpoint {
-    /// A file, by its path.
+    /// The OAuth endpoint is a `file:` URL, which refers to the local file at this path.
     File(String),
     /// The HTTP endpoint of an identity provider.
     Http(Box<HttpEndpoint>),

@@ -50,7 +50,7 @@ pub enum TokenSource {
     },
 }
 
-/// A claim of a token that the client makes.
+/// The value of a JWT claim in the unsecured token that a client builds from its JAAS options.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Claim {
     /// A string claim, from the JAAS option `unsecuredLoginStringClaim_NAME`.
@@ -70,7 +70,7 @@ pub enum Grant {
         id: String,
         /// The OAuth client secret.
         secret: Secret,
-        /// `sasl.oauthbearer.header.urlencode`.
+        /// Whether the client id and secret are URL-encoded in the `Authorization` header (`sasl.oauthbearer.header.urlencode`).
         is_url_encoded: bool,
     },
     /// `client_credentials` with an assertion (RFC 7523, section 2.2).

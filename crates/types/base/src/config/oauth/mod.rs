@@ -1,6 +1,7 @@
 //! The OAUTHBEARER settings (KIP-255, KIP-768): where a client gets its tokens, and which tokens a listener accepts.
 //!
-//! Kafka selects implementations by Java class name. Its built-in classes are recognized; others are rejected by name.
+//! Kafka's settings select OAUTHBEARER callback handlers and other implementations by Java class name. Kafka's built-in classes are
+//! recognized; any other class is rejected with an error that names it.
 
 mod endpoint;
 mod login;

@@ -8,7 +8,8 @@ use crate::properties;
 
 const KEYS: &str = "sasl.oauthbearer.jwks.endpoint.url=file:///keys.json";
 
-/// A node whose listener takes tokens. In `more`, `~` is the prefix of that listener and `%` the package of Kafka's classes.
+/// Parses a test node configuration with an OAUTHBEARER listener and the extra properties `more`. In `more`, `~` expands to that
+/// listener's setting prefix and `%` to the Java package of Kafka's classes.
 fn node(more: &str) -> Result<NodeConfig, ConfigError> {
     let more = more.replace('~', "listener.name.in.oauthbearer.").replace('%', PACKAGE);
     let texts = properties::parse(&format!(

@@ -18,7 +18,7 @@ pub enum Validation {
         keys: Endpoint,
         /// The JWKS refresh interval.
         refresh_ms: u64,
-        /// The required claims.
+        /// The requirements for the claims of a signed OAuth token.
         claims: SignedClaims,
     },
     /// The listener accepts unsigned tokens.

@@ -1,4 +1,4 @@
-//! Consumer groups and their offsets.
+//! Definitions of the broker settings for consumer groups and their committed offsets.
 
 use crate::config::definition::Check::OneOfAnyCase;
 use crate::config::definition::{Definition, NULL, boolean, class, int, is, list, long, short, text};

@@ -3,7 +3,7 @@
 use crate::config::definition::Check::OneOf;
 use crate::config::definition::{Definition, NULL, boolean, int, is, list, long, password, text};
 
-/// Node settings.
+/// The definitions of the node-level `headwater.*` settings, which Apache Kafka does not have.
 #[rustfmt::skip]
 pub(in crate::config) const NODE: &[Definition] = &[
     text("headwater.acks.all", is("disk")).check(OneOf(&["disk", "memory"])).high().cluster_wide().used()
@@ -56,7 +56,7 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Time after which a request to the object store of tiered storage fails."),
 ];
 
-/// Topic settings.
+/// Definitions of the topic settings that Headwater adds to Kafka's.
 #[rustfmt::skip]
 pub(in crate::config) const TOPIC: &[Definition] = &[
     text("headwater.acks.all", is("disk")).check(OneOf(&["disk", "memory"])).topic().used()

@@ -1,4 +1,4 @@
-//! Defaults of topics.
+//! Definitions of the broker settings that provide defaults for topics.
 
 use crate::config::definition::Check::{GzipLevel, OneOf};
 use crate::config::definition::{Definition, NULL, boolean, class, int, is, text};

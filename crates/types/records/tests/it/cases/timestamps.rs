@@ -1,4 +1,4 @@
-//! Timestamps: too early, too late, none, and of the wrong type.
+//! Batch validation test cases for record timestamps that are too early, too late, missing, or of the wrong timestamp type.
 
 use headwater_records::{BatchOptions, Codec};
 

@@ -1,4 +1,4 @@
-//! `brokers` and `topics`: the cluster as a whole.
+//! The `brokers` and `topics` lines of `headwater status`: cluster-wide counts of brokers, topics and partitions.
 
 use super::{Row, line, things};
 use crate::commands::status::health::{Health, Severity};

@@ -1,4 +1,4 @@
-//! `groups`: the groups that this node coordinates.
+//! The `groups` section of `headwater status`: counts, rebalances and the largest lag of the groups that this node coordinates.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,5 @@
-//! The rows of `headwater status`, one file each. [`ROWS`] sets their order on the screen, in the JSON object and in the findings.
+//! The sections of the `headwater status` output, one module each. [`ROWS`] sets their order on the screen, in the JSON object and in the
+//! findings.
 
 pub mod cluster;
 pub mod connections;
@@ -28,9 +29,9 @@ pub struct Row {
     pub read: fn(&mut Health, &Metrics<'_>),
     /// Renders this row of `headwater status` as terminal lines.
     pub lines: fn(&Health, Paint) -> Vec<String>,
-    /// The fields of the JSON object.
+    /// Adds this section's fields to the JSON output of `headwater status`.
     pub fields: fn(&Health, &mut Object),
-    /// The row's problems and warnings.
+    /// Returns the problems and warnings that this section of the `headwater status` output reports.
     pub findings: fn(&Health) -> Vec<(Severity, String)>,
 }
 
@@ -57,7 +58,7 @@ fn line(paint: Paint, title: &str, text: &str) -> String {
     format!("  {} {text}", paint.text(Style::Title, format!("{title:<9}"))).trim_end().to_owned()
 }
 
-/// The `findings` function of a row that has no checks.
+/// Reports no problems. Used as the `findings` callback of `headwater status` sections that have no health checks.
 fn no_findings(_: &Health) -> Vec<(Severity, String)> {
     Vec::new()
 }

@@ -1,4 +1,5 @@
-//! `services`: the node's child process, and what the cluster's services report.
+//! The `services` section of `headwater status`: the child process that hosts the node's services, and the reports of the cluster's
+//! services.
 
 use headwater_health::words::things;
 use headwater_platform::{Report, SubjectKind};

@@ -14,7 +14,7 @@ use crate::commands::status::text::size;
 
 pub const ROW: Row = Row { read, lines, fields, findings };
 
-/// The state of the whole cluster if its brokers were queried, otherwise that of the node.
+/// Tiered storage sizes and problems: of the whole cluster if its brokers were queried, otherwise of one node.
 #[derive(Debug, Default)]
 pub struct Tiers {
     pub sizes: Option<TierSizes>,

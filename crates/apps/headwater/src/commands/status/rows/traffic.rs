@@ -1,4 +1,4 @@
-//! `traffic`: records, bytes and requests per second.
+//! The `traffic` section of `headwater status`: records, bytes, requests and errors per second.
 
 use super::{Row, line, no_findings};
 use crate::commands::status::health::Health;

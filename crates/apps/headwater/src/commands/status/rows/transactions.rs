@@ -9,7 +9,7 @@ use crate::commands::status::text::duration;
 
 pub const ROW: Row = Row { read, lines, fields, findings };
 
-/// The maximum number of partitions on the screen; JSON has all.
+/// The maximum number of partitions blocked by open transactions that the text output lists. The JSON output lists all.
 const SHOWN: usize = 3;
 
 #[derive(Debug)]

@@ -30,8 +30,8 @@ impl Matcher<'_> {
                     Instruction::Run { min, max, .. } => {
                         let is_first = entries[at].is_empty();
                         active_runs.extend(is_first.then_some(at));
-                        // In a repetition without a maximum, the earliest path matches everything that later ones can, so only it is
-                        // kept.
+                        // Record the text position at which this repetition starts. If it has no maximum count, keep only the earliest
+                        // start, which can match everything that later starts can.
                         entries[at].extend((is_first || max != usize::MAX).then_some(index));
                         reached.extend((min == 0).then_some(at + 1));
                     }

@@ -1,8 +1,8 @@
 //! The regular expressions of ECMA-262, matched within a [`Budget`]: by backtracking, which is fastest for most
 //! patterns, and in linear time where that takes long.
 //!
-//! The crate `regex` has no lookaround, which real schemas use, and no way to stop a search: its time is the product
-//! of the sizes of pattern and text, and users supply both. Here every step is counted.
+//! The `regex` crate is not used because it lacks lookaround, which real schemas need, and cannot interrupt a search, whose time is
+//! proportional to pattern size times text size, both user-supplied. This engine charges every step to a work budget.
 
 mod class;
 mod linear;

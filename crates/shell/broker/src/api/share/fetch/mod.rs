@@ -134,7 +134,7 @@ fn named(message: &ShareFetchRequest) -> impl Iterator<Item = (TopicIdPartition,
     })
 }
 
-/// The partitions of the session, in the order in which this request reads them.
+/// Opens or updates the share session from a ShareFetch request, and returns its partitions in the order in which to read them.
 fn advance_session(
     request: &Request<'_>,
     message: &ShareFetchRequest,

@@ -62,7 +62,7 @@ fn the_start_of_an_empty_partition_is_stored_while_its_consumer_polls() {
     });
 }
 
-/// A consumer that has accepted offsets 0 and 1 and is no longer a member, but still has its share session.
+/// Returns a test share consumer that has accepted offsets 0 and 1 and has left the group, but still has its share session.
 async fn evicted_consumer(queue: &Queue) -> Consumer {
     heartbeat(queue, JOIN).await;
     queue.produce(&["a", "b"], b"v", &[]).await;

@@ -1,4 +1,4 @@
-//! A topic with a share group, and consumers that speak the protocol.
+//! Test fixtures: a topic with a share group, and consumers that send share group requests directly.
 
 use std::sync::Arc;
 use std::time::Duration;

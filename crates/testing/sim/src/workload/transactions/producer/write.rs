@@ -124,7 +124,7 @@ impl Producer {
         Some(answers)
     }
 
-    /// Processes the responses and returns the batches to resend.
+    /// Handles the Produce responses for a transaction's `batches`, and returns the batches that must be resent.
     fn settle(
         &mut self,
         batches: Vec<Batch>,
