@@ -26,7 +26,7 @@ impl Reader {
     }
 
     async fn search_backwards(
-        self: &Arc<Self>,
+        &self,
         replica: &Replica,
         local: &LogView,
         search: &mut BatchSearch,

@@ -48,7 +48,7 @@ impl Streaks {
 
 /// One attempt to read a replica's remote log.
 struct RemoteRead<'a> {
-    reader: &'a Arc<Reader>,
+    reader: &'a Reader,
     replica: &'a Replica,
     local: LogView,
     remote: Arc<RemoteLog>,
@@ -58,7 +58,7 @@ struct RemoteRead<'a> {
 impl Reader {
     /// Completes a read that the local log has refused with OFFSET_MOVED_TO_TIERED_STORAGE.
     pub(crate) fn fetch(
-        self: &Arc<Self>,
+        &self,
         replica: &Replica,
         mut read: PartitionRead,
         mode: ReadMode,
@@ -102,7 +102,7 @@ impl Reader {
     }
 
     /// Repeats a replica's last failed read, so that the problem ends even if no consumer returns to that offset.
-    pub(crate) fn retry_unreadable(self: &Arc<Self>, replica: &Replica) {
+    pub(crate) fn retry_unreadable(&self, replica: &Replica) {
         let Some(offset) = replica.unreadable() else { return };
         let Ok(attempt) = RemoteRead::new(self, replica, None) else { return };
         let span = attempt.remote.span_at(offset).filter(|_| offset >= attempt.local.offsets.start);
@@ -114,7 +114,7 @@ impl Reader {
 
 impl<'a> RemoteRead<'a> {
     fn new(
-        reader: &'a Arc<Reader>,
+        reader: &'a Reader,
         replica: &'a Replica,
         park: Option<&'a Arc<ParkedFetch>>,
     ) -> Result<Self, Miss> {

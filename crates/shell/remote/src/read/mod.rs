@@ -16,7 +16,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use headwater_base::Offset;
-use headwater_runtime::sync::{Permits, lock};
+use headwater_runtime::sync::{Notify, Permits, lock};
 use headwater_storage::throttle::Throttle;
 use headwater_tier::RemoteSegment;
 use headwater_tier::layout::{Manifest, ObjectKind};
@@ -83,12 +83,20 @@ impl Extent {
     }
 }
 
+enum Download {
+    Indexes(Arc<RemoteSegment>),
+    Records(Arc<OpenSegment>, Extent),
+}
+
 pub(crate) struct Reader {
     context: Arc<Context>,
     run_bytes: u64,
     segments: Mutex<Cache<OpenSegment>>,
     windows: Mutex<Cache<WindowFile>>,
     runs: Mutex<Cache<WindowFile>>,
+    /// The downloads that have not started yet. Each has reserved a cache entry, which bounds their number.
+    requested: Mutex<Vec<Download>>,
+    download_due: Notify,
     index_downloads: Permits,
     throttle: Throttle,
     /// Passes downloads through the throttle in order. Otherwise a reader would also wait for the quota of its read-ahead.
@@ -105,6 +113,8 @@ impl Reader {
             segments: Mutex::new(Cache::new(INDEX_CACHE_BYTES)),
             windows: Mutex::new(Cache::new(cache_bytes / 4)),
             runs: Mutex::new(Cache::new(cache_bytes - cache_bytes / 4).with_read_protection(RUN_PROTECTION)),
+            requested: Mutex::default(),
+            download_due: Notify::new(),
             index_downloads: Permits::new(CONCURRENT_INDEX_DOWNLOADS),
             throttle: Throttle::default(),
             throttle_turn: Permits::new(1),
@@ -119,26 +129,17 @@ impl Reader {
         lock(&self.runs).release_idle(now);
     }
 
-    fn segment(
-        self: &Arc<Self>,
-        segment: &Arc<RemoteSegment>,
-        need: Need<'_>,
-    ) -> Result<Arc<OpenSegment>, Miss> {
+    fn segment(&self, segment: &Arc<RemoteSegment>, need: Need<'_>) -> Result<Arc<OpenSegment>, Miss> {
         let (runtime, key) = (&self.context.runtime, (segment.id, 0));
         let lookup = lock(&self.segments).get(key, 0, need, runtime.now());
         if matches!(lookup, Lookup::Reserved) {
-            let (reader, segment) = (Arc::clone(self), Arc::clone(segment));
-            runtime.spawn_on(runtime.control_core(), "remote indexes", move |runtime| async move {
-                let result = reader.download_indexes(segment).await;
-                reader.count_download(result.is_err()).await;
-                lock(&reader.segments).finish(key, result, runtime.now());
-            });
+            self.request(Download::Indexes(Arc::clone(segment)));
         }
         ready(lookup)
     }
 
     fn window(
-        self: &Arc<Self>,
+        &self,
         open: &Arc<OpenSegment>,
         number: usize,
         need: Need<'_>,
@@ -167,7 +168,7 @@ impl Reader {
     }
 
     fn extent(
-        self: &Arc<Self>,
+        &self,
         open: &Arc<OpenSegment>,
         extent: Extent,
         need: Need<'_>,
@@ -176,18 +177,48 @@ impl Reader {
             (&self.context.runtime, (open.segment.id, extent.windows.start), extent.bytes(&open.index));
         let lookup = lock(self.cache_of(&extent)).get(key, range.end - range.start, need, runtime.now());
         if matches!(lookup, Lookup::Reserved) {
-            let (reader, open) = (Arc::clone(self), Arc::clone(open));
-            runtime.spawn_on(runtime.control_core(), "remote read", move |runtime| async move {
-                let result = reader.download_extent(open, extent.clone()).await;
-                reader.count_download(result.is_err()).await;
-                if matches!(result, Err(RemoteError::Invalid { .. })) {
-                    // Download the indexes again too, because they may be the damaged part.
-                    lock(&reader.segments).invalidate((key.0, 0));
-                }
-                lock(reader.cache_of(&extent)).finish(key, result, runtime.now());
-            });
+            self.request(Download::Records(Arc::clone(open), extent));
         }
         ready(lookup)
+    }
+
+    /// Queues a download. Reads run on any thread, including I/O threads, which cannot start tasks.
+    fn request(&self, download: Download) {
+        lock(&self.requested).push(download);
+        self.download_due.notify_one();
+    }
+
+    /// Starts the queued downloads, until the future is dropped.
+    pub(crate) async fn run(self: &Arc<Self>) {
+        loop {
+            self.download_due.notified().await;
+            let requested = std::mem::take(&mut *lock(&self.requested));
+            for download in requested {
+                self.context.runtime.spawn_detached("remote read", Arc::clone(self).download(download));
+            }
+        }
+    }
+
+    async fn download(self: Arc<Self>, download: Download) {
+        let runtime = &self.context.runtime;
+        match download {
+            Download::Indexes(segment) => {
+                let key = (segment.id, 0);
+                let result = self.download_indexes(segment).await;
+                self.count_download(result.is_err()).await;
+                lock(&self.segments).finish(key, result, runtime.now());
+            }
+            Download::Records(open, extent) => {
+                let id = open.segment.id;
+                let result = self.download_extent(open, extent.clone()).await;
+                self.count_download(result.is_err()).await;
+                if matches!(result, Err(RemoteError::Invalid { .. })) {
+                    // Download the indexes again too, because they may be the damaged part.
+                    lock(&self.segments).invalidate((id, 0));
+                }
+                lock(self.cache_of(&extent)).finish((id, extent.windows.start), result, runtime.now());
+            }
+        }
     }
 
     async fn count_download(&self, has_failed: bool) {

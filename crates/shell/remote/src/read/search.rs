@@ -31,7 +31,7 @@ pub enum TimeQuery {
 
 impl Reader {
     pub(crate) async fn search(
-        self: &Arc<Self>,
+        &self,
         replica: &Replica,
         query: TimeQuery,
     ) -> Result<TimestampMatch, ErrorCode> {
@@ -66,7 +66,7 @@ impl Reader {
     }
 
     async fn search_remote(
-        self: &Arc<Self>,
+        &self,
         replica: &Replica,
         remote: &RemoteLog,
         offsets: &Range<Offset>,
@@ -88,7 +88,7 @@ impl Reader {
     }
 
     async fn search_span(
-        self: &Arc<Self>,
+        &self,
         span: &Span,
         from: Offset,
         timestamp: i64,

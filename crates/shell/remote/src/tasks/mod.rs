@@ -68,7 +68,7 @@ pub(crate) async fn run(
             }
         }
     };
-    select2(follow, sweeper.run()).await;
+    select2(reader.run(), select2(follow, sweeper.run())).await;
 }
 
 /// Stops the tasks of replicas that have left the broker, and wakes those whose role or settings have changed.
