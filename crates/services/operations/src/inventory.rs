@@ -162,6 +162,12 @@ impl TopicSettings {
                 let entries = match described {
                     Ok(entries) => entries,
                     Err(error) if skipped.iter().any(|code| error.is(*code)) => continue,
+                    Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => {
+                        return Err(Error::about(
+                            format!("the settings of {} need DESCRIBE_CONFIGS", topic.name),
+                            &error,
+                        ));
+                    }
                     Err(error) => {
                         return Err(Error::about(format!("the settings of {}", topic.name), &error));
                     }

@@ -3,6 +3,7 @@
 use std::future::poll_fn;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Poll;
 
 use headwater_base::config::remote::RemoteLogValues;
@@ -20,6 +21,8 @@ const COPY_THREADS: usize = 2;
 const READ_THREADS: usize = 4;
 const THREAD_QUEUE: usize = 1024;
 const CONCURRENT_CONFIRMATIONS: u64 = 8;
+/// The key of an object that is only ever read, and need not exist.
+const PROBE_KEY: &str = "headwater-probe";
 
 /// Totals since the broker started.
 #[derive(Default)]
@@ -55,6 +58,8 @@ pub(crate) struct Context {
     pub(crate) counters: Counters,
     pub(crate) warnings: LineLimit,
     store: Arc<dyn ObjectStore>,
+    /// Whether any request to the store has succeeded since the broker started.
+    has_responded: AtomicBool,
 }
 
 impl Context {
@@ -77,6 +82,7 @@ impl Context {
             runtime,
             storage,
             store,
+            has_responded: AtomicBool::new(false),
         })
     }
 
@@ -91,7 +97,20 @@ impl Context {
         send: impl FnOnce(&dyn ObjectStore) -> StoreFuture<T>,
     ) -> Result<T, RemoteError> {
         let response = self.response(exempt(|| send(&*self.store))).await;
+        self.has_responded.fetch_or(matches!(response, Ok(_) | Err(StoreError::NotFound)), Ordering::Relaxed);
         response.map_err(|cause| RemoteError::Store { key: key.to_owned(), cause })
+    }
+
+    /// Reads from the store unless it has responded before, so that a wrong bucket or wrong credentials show before the first copy.
+    pub(crate) async fn check_store(&self) -> Result<(), RemoteError> {
+        if self.has_responded.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        let _permit = self.confirmations.acquire(1).await;
+        match self.request(PROBE_KEY, |store| store.get(PROBE_KEY, None)).await {
+            Ok(_) | Err(RemoteError::Store { cause: StoreError::NotFound, .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 
     async fn response<T>(&self, sent: Result<StoreFuture<T>, Panicked>) -> Result<T, StoreError> {

@@ -10,7 +10,7 @@ pub(super) fn problems(facts: &Facts) -> Vec<Finding> {
     let findings = facts.tiers.problems.iter().map(|problem| {
         let advice = match problem.kind.as_str() {
             "disabled" => "Restart those brokers with the cluster's tiered storage settings. Until then they serve no remote records and copy no segments.",
-            "gap" | "read" => "Consumers wait at those offsets. Check the object store, and compare it with the metadata by running `headwater tiered verify LOCATION`.",
+            "gap" | "read" => "Consumers wait at those offsets. Check the object store, and compare it with the metadata by running `headwater tiered verify LOCATION`. `headwater tiered rebuild` restores lost metadata. If the records are gone, `kafka-delete-records` moves the log start past them.",
             "retention" => "Check that __remote_log_metadata is online. Until then the brokers keep all local segments.",
             "copy" => "Check the object store and the brokers' credentials. Segments stay on disk until they are copied.",
             _ => "Check the object store and the brokers' credentials.",

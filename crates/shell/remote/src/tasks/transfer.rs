@@ -110,7 +110,7 @@ impl Transfers<'_> {
             segments::get(self.context, &span.segment, ObjectKind::Manifest, None).await?;
             self.replica.confirm(span.offsets.end);
         }
-        Ok(())
+        self.context.check_store().await
     }
 
     fn still_leads(&self, local: &LogView) -> bool {

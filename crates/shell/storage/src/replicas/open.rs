@@ -290,7 +290,8 @@ fn check_for_losses(
             log = log.skip_lost_end(found, now_ms)?;
         }
     }
-    if !is_replicated {
+    // A tiered log accepts its losses later, as the leader, because remote storage may have the records and their leader epochs.
+    if !is_replicated && !log.is_tiered() {
         for damage in log.damage() {
             tracing::error!(partition = %opening.name, cause = %damage, "the only replica has lost records and continues without them");
         }

@@ -17,7 +17,7 @@ pub fn location(directory: &Path, requested: Option<&str>) -> Result<Option<Stri
     match (read(directory)?, requested) {
         (Some(stored), Some(requested)) if stored != requested => Err(Failure(format!(
             "--tiered-storage {requested}: the remote segments of this cluster are in {stored}.\n\
-             To move them, stop all nodes, copy the objects, and delete {} and the same file of every other node.",
+             To change the location, stop all nodes, copy any objects, and delete {} and the same file of every other node.",
             directory.join(FILE).display()
         ))),
         (stored, requested) => Ok(stored.or(requested.map(str::to_owned))),

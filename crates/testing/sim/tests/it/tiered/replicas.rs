@@ -114,6 +114,25 @@ fn a_sole_replica_that_lost_its_directory_serves_the_copied_records() {
 }
 
 #[test]
+fn a_sole_replica_that_lost_its_directory_serves_the_records_of_all_leader_epochs() {
+    let tiered = Tiered::filled(&[3]);
+    tiered.stop(3);
+    tiered.start(&[3]);
+    tiered.produce(TOPIC, 55..85);
+    tiered.await_local_start(&[3], 80);
+    tiered.stop(3);
+    remove_folder(&tiered.node(3).disks()[0], DIRECTORY).unwrap();
+    tiered.start(&[3]);
+    tiered.await_local_start(&[3], 80);
+    for offset in [0, 55, 79] {
+        assert_eq!(tiered.fetch(&[(TOPIC, offset)])[0].1[0], (offset, offset));
+    }
+    tiered.three.until(|_| !tiered.replica(3, TOPIC).must_skip_missing());
+    tiered.produce(TOPIC, [100]);
+    assert_eq!(tiered.fetch(&[(TOPIC, 80)])[0].1, [(86, 100)]);
+}
+
+#[test]
 fn records_that_an_unclean_election_dropped_are_never_served() {
     let tiered = Tiered::filled(&[2, 3]);
     tiered.stop(3);
