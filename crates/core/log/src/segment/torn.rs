@@ -57,7 +57,8 @@ pub(super) fn has_hole(
             let read = file.read_at(bytes, position)?;
             if bytes[..read].iter().all(|byte| *byte == 0) {
                 // Zeros at the start of the invalid region always indicate a lost write, because no batch begins with so many zero bytes.
-                return Ok(position == start || !is_one_bit_off(file, start..end, expected)?);
+                let zero_tail = if ends_file && next == end { read } else { 0 };
+                return Ok(position == start || !is_one_bit_off(file, start..end, expected, zero_tail)?);
             }
         }
         position = next;
@@ -65,7 +66,14 @@ pub(super) fn has_hole(
     Ok(false)
 }
 
-fn is_one_bit_off(file: &Arc<dyn DiskFile>, region: Range<u64>, expected: Offset) -> io::Result<bool> {
+/// Whether the region is a valid batch except for one bit. That bit must not be in its last `zero_tail` bytes: the lost last sector of
+/// a file may have held only a few bytes, with a single bit set.
+fn is_one_bit_off(
+    file: &Arc<dyn DiskFile>,
+    region: Range<u64>,
+    expected: Offset,
+    zero_tail: usize,
+) -> io::Result<bool> {
     let size = region.end - region.start;
     let mut length = [0; 4];
     file.read_at(&mut length, region.start + OFFSET_BYTES)?;
@@ -76,7 +84,15 @@ fn is_one_bit_off(file: &Arc<dyn DiskFile>, region: Range<u64>, expected: Offset
     }
     let mut bytes = vec![0; size as usize];
     let read = file.read_at(&mut bytes, region.start)?;
-    Ok(is_flipped_bit(&bytes[..read], expected))
+    if !is_flipped_bit(&bytes[..read], expected) {
+        return Ok(false);
+    }
+    Ok((8 * read.saturating_sub(zero_tail)..8 * read).all(|bit| {
+        bytes[bit / 8] ^= 1 << (bit % 8);
+        let is_valid = BatchView::parse(&bytes).is_ok_and(|batch| batch.verify_crc().is_ok());
+        bytes[bit / 8] ^= 1 << (bit % 8);
+        !is_valid
+    }))
 }
 
 /// The position of the first valid batch from `start` on whose offsets can follow `expected`.

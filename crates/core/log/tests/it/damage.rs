@@ -157,6 +157,25 @@ fn d9_a_flipped_bit_is_no_hole_at_any_alignment_whatever_the_values_hold() {
 }
 
 #[test]
+fn d9_a_lost_last_sector_with_a_single_set_bit_is_a_hole() {
+    let batch_of = |value_len| {
+        let mut batch = headwater_records::BatchBuilder::new(Default::default());
+        batch.append(NOW, None, Some(&vec![1; value_len]), &[]);
+        batch.build()
+    };
+    // The second sector has the last byte of the value, and the header count.
+    let batch = (400..512).map(batch_of).find(|batch| batch.len() == 514).unwrap();
+    let disk = MemDisk::new();
+    let mut log = create(&disk, LogConfig::default());
+    try_append(&mut log, batch, headwater_log::Origin::Client).unwrap();
+    log.roll(NOW).unwrap();
+    append(&mut log, records(1));
+    disk.open(FIRST, OpenMode::Existing).unwrap().write_at(&[0; 2], 512).unwrap();
+    let (log, report) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+    assert_eq!((log.log_end_offset(), report.cuts.len()), (Offset(0), 1));
+}
+
+#[test]
 fn d9_a_lost_sector_is_a_hole_at_any_alignment() {
     for shift in 0..512 {
         let (disk, begins) = at_alignment(shift, &[9; 700]);
