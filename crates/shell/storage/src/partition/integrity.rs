@@ -56,6 +56,10 @@ impl Stalls {
     }
 }
 
+pub(super) fn is_not_found(error: &LogError) -> bool {
+    matches!(error, LogError::Io { source, .. } if source.kind() == ErrorKind::NotFound)
+}
+
 impl Partition {
     /// The known damage that makes records unreadable.
     #[must_use]
@@ -102,9 +106,7 @@ impl Partition {
     /// I/O errors.
     pub fn scrub(&self, scrub: &mut SegmentScrub, max_bytes: u64) -> Result<u64, LogError> {
         let stepped = scrub.inspection.step(max_bytes);
-        if matches!(&stepped, Err(LogError::Io { source, .. }) if source.kind() == ErrorKind::NotFound)
-            && scrub.is_background
-        {
+        if stepped.as_ref().is_err_and(is_not_found) && scrub.is_background {
             match self.recreate_file(scrub) {
                 Ok(missing) => self.report_damage(&missing),
                 Err(LogError::Replaced(_)) => {}
@@ -122,6 +124,14 @@ impl Partition {
         };
         self.report_damage(&found);
         stepped
+    }
+
+    /// Checks whether another program has deleted the closed segment with offset `from`. If so, records its batches as missing, so
+    /// that the failed read does not take the log directory offline.
+    pub(super) fn find_deleted_file(&self, from: Offset) -> bool {
+        let Ok(Some(mut scrub)) = self.plan_scrub(from) else { return false };
+        self.scrub(&mut scrub, 1).is_ok()
+            && self.damage().iter().any(|it| it.is_missing() && it.offsets.contains(&from))
     }
 
     fn recreate_file(&self, scrub: &SegmentScrub) -> Result<Vec<Damage>, LogError> {

@@ -12,6 +12,7 @@ use headwater_log::{
 };
 use headwater_runtime::sync::oneshot;
 
+use super::integrity::is_not_found;
 use super::waiters::Waiter;
 use super::{Committed, ParkedFetch, Partition, State};
 
@@ -224,6 +225,8 @@ impl Partition {
             // The segment was deleted after the read was planned, and its records are in remote storage.
             Err(_) if self.state().log.local_start_offset() > request.from => None,
             Err(LogError::Corrupt { .. }) if mode == ReadMode::CachedOnly => return Err(NotCached),
+            Err(error) if is_not_found(&error) && mode == ReadMode::CachedOnly => return Err(NotCached),
+            Err(error) if is_not_found(&error) && self.find_deleted_file(request.from) => None,
             Err(error) if !std::mem::replace(inspected, true) && self.locate_damage(&error) => None,
             Err(error) => Some(PartitionRead::error(self.read_failed(&error.into()))),
         })

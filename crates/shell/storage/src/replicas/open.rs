@@ -29,6 +29,8 @@ struct Opening {
     is_replicated: bool,
     /// Whether the log may be discarded: another replica leads, and this one cannot be elected cleanly until it has caught up.
     is_replaceable: bool,
+    /// Whether the controller assumes that the replica has all committed records.
+    is_electable: bool,
     /// Whether to compare the log with its checkpoints to detect lost records (`lost.rs`).
     is_checked: bool,
 }
@@ -108,6 +110,7 @@ impl Replicas {
                     settings,
                     is_replicated,
                     is_replaceable,
+                    is_electable: is_electable(state, node),
                     is_checked,
                 });
             }
@@ -143,8 +146,12 @@ impl Replicas {
 
 /// Whether the partition has a leader, and this node's replica is in none of the ISR, ELR and last known ELR.
 pub(super) fn is_replaceable(state: &Registration, node: NodeId) -> bool {
+    state.leader != NodeId::NONE && !is_electable(state, node)
+}
+
+fn is_electable(state: &Registration, node: NodeId) -> bool {
     let electable = [&state.isr, &state.eligible_leader_replicas, &state.last_known_elr];
-    state.leader != NodeId::NONE && !electable.iter().any(|replicas| replicas.contains(&node))
+    electable.iter().any(|replicas| replicas.contains(&node))
 }
 
 fn open(storage: &Storage, opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partition>)> {
@@ -220,7 +227,13 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
         match open_existing(opening, &context) {
             // Rename the directory as a stray and create a new log: it belongs to a deleted topic of the same name, whose deletion did
             // not reach the disk.
-            Err(LogError::InconsistentTopicId { found, .. }) => replace_stray(found),
+            Err(LogError::InconsistentTopicId { found, .. }) => {
+                // A replica that stopped cleanly while in sync had the new topic's directory, so an old copy has replaced it.
+                if opening.is_checked && opening.is_electable && known.clean && opening.checkpoint() > Offset::ZERO {
+                    storage.note_loss(name, *id, is_replicated, Loss::Directory);
+                }
+                replace_stray(found)
+            }
             // Treat a replicated log that has records but no topic ID as a stray: its records were never synced, and may be from an
             // earlier topic (`LogManager.isStrayKraftReplica`).
             Ok((log, _)) if is_replicated && log.lacks_topic_id() && log.log_end_offset() > Offset::ZERO => {

@@ -33,6 +33,7 @@ mod native_topic_log;
 mod planted;
 mod planted_replication;
 mod planted_transactions;
+mod replaced_files;
 mod scrub;
 mod seeds;
 mod sequences;
