@@ -226,8 +226,11 @@ fn missing_id(topic_id: Uuid) -> MetadataResponseTopic {
     }
 }
 
+/// The unfenced brokers. While a whole cluster stops, all are fenced and all are listed: librdkafka forgets every address after an
+/// empty list, and may not reconnect.
 fn brokers(image: &Image, listener: &str) -> Vec<MetadataResponseBroker> {
-    let active = image.cluster.brokers().filter(|broker| !broker.fenced);
+    let are_all_fenced = image.cluster.brokers().all(|broker| broker.fenced);
+    let active = image.cluster.brokers().filter(|broker| are_all_fenced || !broker.fenced);
     let endpoints = active.filter_map(|broker| Some((broker, broker.listeners.get(listener)?)));
     endpoints
         .map(|(broker, endpoint)| MetadataResponseBroker {
@@ -361,6 +364,23 @@ mod tests {
         let mut delta = Delta::new(&Image::default());
         records.iter().for_each(|record| delta.replay(record).expect("a record that fits"));
         delta.apply(Provenance::default()).0
+    }
+
+    #[test]
+    fn a_fenced_broker_is_listed_only_if_all_are_fenced() {
+        for (before, expected) in [(image(), 1), (Image::default(), 2)] {
+            let end_points = vec![BrokerEndpoint { name: "OPEN".to_owned(), ..BrokerEndpoint::default() }];
+            let fenced = RegisterBrokerRecord {
+                broker_id: 2,
+                end_points,
+                fenced: true,
+                ..RegisterBrokerRecord::default()
+            };
+            let mut delta = Delta::new(&before);
+            delta.replay(&fenced.into()).expect("a record that fits");
+            let listed = brokers(&delta.apply(Provenance::default()).0, "OPEN");
+            assert_eq!(listed.iter().map(|it| it.node_id).collect::<Vec<_>>(), [expected]);
+        }
     }
 
     /// Returns each partition's error code, leader and replicas from the test topic's Metadata response for this listener and version.
