@@ -175,6 +175,7 @@ pub const SUITES: &[Suite] = &[
     },
     // The limit is a tenth above the present size, so that growth is noticed. A release build is smaller, and may have 85 MiB.
     Suite { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 72", ..RING },
+    Suite { name: "folded", after: &["build"], run: "conformance/scenarios/packages/folded", ..RING },
     Suite {
         name: "mysql-server",
         crates: Crates::Tests(&["crates/connectors/connector-mysql"]),
