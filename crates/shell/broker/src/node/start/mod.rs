@@ -108,7 +108,8 @@ pub async fn start_with(
     registration::catch_up(runtime, &config, &mut quorum).await?;
     data.begin()?;
     let cold_reads = runtime.io_pool("cold-read", COLD_READ_THREADS, COLD_READ_QUEUE).map_err(no_threads)?;
-    let remote = remote_log_manager(&shared, &storage, options.object_store)?;
+    let remote = remote_log_manager(&shared, &storage, options.object_store)
+        .map_err(|source| NodeError::Io("tiered storage".to_owned(), source))?;
     let broker = Broker::new(shared, Arc::clone(&storage), groups, transactions, shares, cold_reads, remote);
     broker.give_producer_ids_to_transactions();
     if config.roles.controller {
@@ -135,15 +136,14 @@ fn remote_log_manager(
     server: &Arc<SharedServer>,
     storage: &Arc<Storage>,
     store: Option<Arc<dyn ObjectStore>>,
-) -> Result<Option<Arc<RemoteLogManager>>, NodeError> {
+) -> std::io::Result<Option<Arc<RemoteLogManager>>> {
     let config = server.config.file();
     if !config.roles.broker || !config.remote_log().is_enabled {
         return Ok(None);
     }
     let topic = Box::new(RemoteMetadataTopic::new(server, &storage.partitions));
-    let store = store.ok_or_else(|| std::io::Error::other("this program supplies no object store"));
-    let manager = store.and_then(|store| RemoteLogManager::new(Arc::clone(storage), store, topic));
-    manager.map(Some).map_err(|source| NodeError::Io("tiered storage".to_owned(), source))
+    let store = store.ok_or_else(|| std::io::Error::other("this program supplies no object store"))?;
+    RemoteLogManager::new(Arc::clone(storage), store, topic).map(Some)
 }
 
 fn no_threads(source: std::io::Error) -> NodeError {
