@@ -128,7 +128,7 @@ mod tests {
                 "`retention.ms` must be set to the identical",
             ),
         ] {
-            let error = validate(invalid).unwrap_err();
+            let error = validate(invalid).expect_err("invalid settings");
             assert!(error.contains(message), "{error}");
         }
     }

@@ -70,6 +70,7 @@ mod tests {
             services: None,
             platform: Default::default(),
             requires_services: false,
+            tiers: None,
             node_id: Some("1".to_owned()),
             version: Some("0.1.0".to_owned()),
             cluster_id: "4L6g3nShT-eMCtK--X86sw".to_owned(),

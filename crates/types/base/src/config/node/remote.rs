@@ -107,7 +107,7 @@ mod tests {
     #[test]
     fn the_metadata_topic_is_replicated_like_the_offsets_topic_by_default() {
         let topic = |pairs: &[(&str, &str)]| {
-            let it = parse(pairs).unwrap().0.remote_metadata_topic();
+            let it = parse(pairs).expect("valid settings").0.remote_metadata_topic();
             (it.partitions, it.replication_factor, it.min_isr, it.retention_ms)
         };
         assert_eq!(topic(&[]), (50, 3, 2, -1));
@@ -126,15 +126,16 @@ mod tests {
             ("log.local.retention.ms", "-1"),
             (METADATA_CLASS, "com.example.Manager"),
         ] {
-            assert!(parse(&[setting]).unwrap_err().0.contains(setting.0));
-            let (disabled, _) = parse(&[setting, (SYSTEM_ENABLE, "false")]).unwrap();
+            assert!(parse(&[setting]).expect_err("invalid settings").0.contains(setting.0));
+            let (disabled, _) = parse(&[setting, (SYSTEM_ENABLE, "false")]).expect("valid settings");
             assert_eq!(disabled.remote_metadata_topic().partitions, 50);
         }
     }
 
     #[test]
     fn store_settings_cause_no_warning_and_are_not_printed() {
-        let (config, warnings) = parse(&[(STORE_PREFIX, "store."), ("store.secret", "hunter2")]).unwrap();
+        let (config, warnings) =
+            parse(&[(STORE_PREFIX, "store."), ("store.secret", "hunter2")]).expect("valid settings");
         assert!(warnings.is_empty(), "{warnings:?}");
         assert_eq!(
             config.remote_store_settings(),
@@ -145,7 +146,7 @@ mod tests {
 
     #[test]
     fn a_default_cleanup_policy_does_not_compact_a_tiered_topic() {
-        let (config, _) = parse(&[("log.cleanup.policy", "compact")]).unwrap();
+        let (config, _) = parse(&[("log.cleanup.policy", "compact")]).expect("valid settings");
         let tiered = BTreeMap::from([("remote.storage.enable".to_owned(), "true".to_owned())]);
         assert!(config.topic_values(&BTreeMap::new()).cleanup_compact);
         assert!(!config.topic_values(&tiered).cleanup_compact);
