@@ -216,7 +216,7 @@ fn archives(of_clusters: bool) -> Vec<PathBuf> {
         releases.flat_map(|release| entries(&release).collect::<Vec<_>>()).collect();
     archives.retain(|path| path.extension().is_some_and(|it| it == "zst"));
     archives.retain(|path| name_of(path).starts_with("cluster-") == of_clusters);
-    archives.retain(|path| !["platform", "level-33"].contains(&name_of(path)));
+    archives.retain(|path| !["platform", "level-33", "tiered"].contains(&name_of(path)));
     archives.sort();
     archives
 }

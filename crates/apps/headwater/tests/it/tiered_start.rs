@@ -88,3 +88,16 @@ fn consume_waits_for_a_slow_download() {
     create_tiered_topic(&user);
     says(&user.ok("consume t"), &["old"]);
 }
+
+#[test]
+fn the_remote_segments_of_the_first_format_are_read() {
+    let user = User::with_own_address();
+    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/7dc6d3f/tiered.tar.zst");
+    crate::released::unpack(archive.as_ref(), user.folder.path());
+    let file = user.folder.path().join("one/.headwater_tiered");
+    let stored = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(file, stored.replace("DIRECTORY", user.folder.path().to_str().unwrap())).unwrap();
+    user.ok(&format!("{START} --data one --listen HOST:9092"));
+    says(&user.ok("consume t"), &["a\nb\nc\n"]);
+    says(&user.ok("tiered verify store --deep"), &["2 remote segments"]);
+}
