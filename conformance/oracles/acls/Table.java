@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 import com.fasterxml.jackson.core.json.JsonReadFeature;
@@ -27,6 +28,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateDelegationTokenOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicListing;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
@@ -280,6 +282,14 @@ public class Table {
         while (admin.describeAcls(all.get(all.size() - 1).toFilter()).values().get().isEmpty()) Thread.sleep(50);
     }
 
+    /** Waits until the broker lists a new topic, because the responses to later requests depend on it. */
+    static void awaitTopic(Predicate<TopicListing> isNew) throws Exception {
+        for (int attempts = 3000; admin.listTopics().listings().get().stream().noneMatch(isNew); attempts--) {
+            if (attempts == 0) throw new IllegalStateException("the broker does not list a topic that was created");
+            Thread.sleep(20);
+        }
+    }
+
     public static void main(String[] arguments) throws Exception {
         List<Ask> asks = Files.readAllLines(Path.of(arguments[0])).stream().filter(line -> !line.startsWith("#") && !line.isBlank()).map(Ask::of).toList();
         Map<String, List<AclBinding>> users = users();
@@ -296,7 +306,11 @@ public class Table {
                     if (ask.listener != listener && ask.listener != '*' && !(ask.listener == '!' && listener == 'b')) continue;
                     String answer = answer(connection, ask, user);
                     if (answer.equals("connection closed")) connection = new Connection(address, user);
-                    if (ask.listener == '!' && !answer.contains("FAILED")) admin.createTopics(List.of(new NewTopic("removed", 1, (short) 1))).all().get();
+                    if (ask.listener == '!' && !answer.contains("FAILED")) {
+                        Uuid id = admin.createTopics(List.of(new NewTopic("removed", 1, (short) 1))).topicId("removed").get();
+                        awaitTopic(topic -> topic.topicId().equals(id));
+                    }
+                    if (answer.equals("[new-{u}]")) awaitTopic(topic -> topic.name().equals("new-" + user));
                     table.computeIfAbsent((listener == 'b' ? "" : "controller: ") + ask.line, it -> new LinkedHashMap<>())
                         .computeIfAbsent(answer, it -> new ArrayList<>()).add(name);
                 }
