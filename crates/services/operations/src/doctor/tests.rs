@@ -243,9 +243,13 @@ fn only_local_retention_counts_for_the_disk_of_a_tiered_topic() {
         set(facts, "retention.ms", -1);
         set(facts, "local.retention.ms", local_ms);
     };
-    let (_, command) = found("disk-full", |facts| keep_forever(facts, -2));
-    assert!(command.contains("--add-config local.retention.bytes="), "{command}");
     let mut facts = healthy();
+    keep_forever(&mut facts, -2);
+    let findings = examine(&facts);
+    assert_eq!(Vec::from_iter(findings.iter().map(|it| it.check)), ["disk-full"; 3], "one for each broker");
+    for command in findings.iter().map(|it| it.command.as_deref().unwrap_or_default()) {
+        assert!(command.ends_with("--add-config local.retention.bytes=8589934592"), "{command}");
+    }
     keep_forever(&mut facts, 7 * DAY_MS);
     assert_eq!(examine(&facts), []);
 }
