@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use headwater_base::{NodeId, TopicIdPartition};
-use headwater_log::disk::Disk;
+use headwater_base::{NodeId, Offset, TopicIdPartition};
+use headwater_log::disk::{Disk, MemDisk};
 use headwater_metadata::Partition as Registration;
 use headwater_records::batches;
 
@@ -87,8 +87,12 @@ impl World {
         if self.damaged.get(&partition.id).is_some_and(|damage| damage.node == node) {
             return false;
         }
-        let Some(last) = self.replicas.last_committed(partition.id) else { return true };
         let disks = self.server(node).disks();
+        let Some(last) = self.replicas.last_committed(partition.id) else {
+            // All committed records were deleted. A log that ends before them is still no copy: as leader it would reuse their offsets.
+            let start = self.replicas.log_start(partition.id);
+            return start == Offset::ZERO || disks.iter().any(|disk| reaches(disk, &partition.folder, start));
+        };
         if self.replicas.is_tiered(partition.id)
             && disks.iter().any(|disk| first_segment(disk, &partition.folder) >= Some(last.end))
         {
@@ -106,4 +110,12 @@ impl World {
     pub(super) fn has_copy_elsewhere(&self, partition: &Assigned, node: NodeId) -> bool {
         partition.registration.replicas.iter().any(|other| *other != node && self.has_copy(partition, *other))
     }
+}
+
+/// Whether the log in `directory` ends at or after `offset`.
+fn reaches(disk: &MemDisk, directory: &str, offset: Offset) -> bool {
+    let reaches_offset =
+        |segment: &Vec<u8>| batches(segment).map_while(Result::ok).any(|it| it.next_offset() >= offset);
+    first_segment(disk, directory) >= Some(offset)
+        || segments(disk, directory).unwrap_or_default().iter().any(reaches_offset)
 }

@@ -94,6 +94,11 @@ impl ReplicaWatch {
         known.ledger.last().filter(|batch| batch.end > known.start)
     }
 
+    /// The highest log start offset that any replica of a partition has had.
+    pub(super) fn log_start(&self, id: TopicIdPartition) -> Offset {
+        self.partitions.get(&id).map_or(Offset::ZERO, |known| known.start)
+    }
+
     /// Whether a partition's records are acknowledged before they are on disk.
     pub(super) fn is_in_memory(&self, id: TopicIdPartition) -> bool {
         self.partitions.get(&id).is_some_and(|known| known.is_in_memory)
