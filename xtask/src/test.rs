@@ -7,9 +7,9 @@ mod cpu;
 mod features;
 mod full;
 mod process;
-mod rings;
 mod run;
 mod schedule;
+mod suites;
 mod sums;
 mod tools;
 
@@ -21,7 +21,7 @@ use crate::{Outcome, workspace_root};
 
 const USAGE: &str = "All tests. Installs what it needs into a cache folder by itself.
 
-  ./test [--quick] [RING…]        every suite, or those that are named and the builds that they need
+  ./test [--quick] [SUITE…]        every suite, or those that are named and the builds that they need
   ./test [--quick] --changed      the suites that can be affected by what differs from the upstream branch, or from the last commit
   ./test --full AREA [--minutes N]  many more seeds, kills and cases of one area, for at most 30 minutes; the same command goes on
                                     where it ended, and its results are kept by commit
@@ -82,7 +82,7 @@ impl Directories {
 pub fn run(arguments: &[String]) -> Outcome {
     let places = Directories::find()?;
     match parse(arguments)? {
-        TestCommand::Help => Ok(format!("\n{USAGE}\n\n{}\n{}", rings::listed(), full::listed())),
+        TestCommand::Help => Ok(format!("\n{USAGE}\n\n{}\n{}", suites::listed(), full::listed())),
         TestCommand::Suites { quick, names } if names.is_empty() => run::run(&places, quick, Selection::All),
         TestCommand::Suites { quick, names } => run::run(&places, quick, Selection::Named(&names)),
         TestCommand::Changed { quick } => {

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::rings::{BINARY, Crates, Suite, with_prerequisites};
+use super::suites::{BINARY, Crates, Suite, with_prerequisites};
 
 /// The workspace's dependency graph.
 pub struct Workspace {
@@ -197,7 +197,7 @@ pub fn output(root: &Path, program: &str, arguments: &[&str]) -> Result<String, 
 
 #[cfg(test)]
 mod tests {
-    use super::super::rings::SUITES;
+    use super::super::suites::SUITES;
     use super::*;
     use crate::workspace_root;
 

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use super::rings::{Client, Suite};
+use super::suites::{Client, Suite};
 
 /// The inputs of every control: the environment script, the clients' versions, and Kafka's launcher.
 const ALWAYS: &[&str] = &["lib/env.sh", "lib/requirements.txt", "lib/node", "reference"];
@@ -157,11 +157,11 @@ impl Fnv {
 
 #[cfg(test)]
 mod tests {
-    use super::super::rings::{RING, SUITES};
+    use super::super::suites::{DEFAULTS, SUITES};
     use super::*;
     use crate::workspace_root;
 
-    const CONTROL: Suite = Suite { name: "suite", files: Some(&["clients/a", "/Cargo.lock"]), ..RING };
+    const CONTROL: Suite = Suite { name: "suite", files: Some(&["clients/a", "/Cargo.lock"]), ..DEFAULTS };
 
     fn control(root: &Path, suite: &Suite) -> Control {
         Control::of(root, suite).expect("files that are there").expect("a control")
@@ -210,7 +210,7 @@ mod tests {
             write(path, &old);
         }
         let clients = &[Client("a", &[]), Client("b", &["c"])];
-        let suite = Suite { name: "clients", files: Some(&[]), clients, ..RING };
+        let suite = Suite { name: "clients", files: Some(&[]), clients, ..DEFAULTS };
         write("clients/c/run", "");
         assert_eq!(control(&root, &suite).names(true), ["a", "b"]);
         control(&root, &suite).remember().expect("a place to write");

@@ -6,7 +6,7 @@
 use serde_json::Value;
 
 use super::changed::output;
-use super::rings::SUITES;
+use super::suites::SUITES;
 use crate::workspace_root;
 
 fn builds_separately(line: &str) -> bool {

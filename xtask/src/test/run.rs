@@ -9,8 +9,8 @@ use super::changed::output;
 use super::controls::Control;
 use super::cpu::{CpuMeter, CpuTimes};
 use super::process::{Ended, Running, TIMED_OUT};
-use super::rings::{Load, SUITES, Suite, When, in_rotation, with_prerequisites};
 use super::schedule::{Machine, next};
+use super::suites::{Load, SUITES, Suite, When, in_rotation, with_prerequisites};
 use super::sums::{Sums, failed_setup, failures, skipped, sums};
 use crate::Outcome;
 
@@ -64,7 +64,7 @@ pub enum Selection<'a> {
 pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outcome {
     let names = if let Selection::Named(names) = selection { names } else { &[] };
     if let Some(unknown) = names.iter().find(|name| SUITES.iter().all(|suite| suite.name != **name)) {
-        return Err(format!("there is no suite {unknown}\n{}", super::rings::listed()));
+        return Err(format!("there is no suite {unknown}\n{}", super::suites::listed()));
     }
     let suites = select(places, quick, selection);
     super::tools::check(&suites)?;
@@ -279,7 +279,7 @@ mod tests {
     #[test]
     fn the_report_line_has_counts_times_and_marks() {
         let ended = Ended { code: 0, took: Duration::from_secs(400), processor: Duration::from_secs(30) };
-        let suite = Suite { name: "unit", ..super::super::rings::RING };
+        let suite = Suite { name: "unit", ..super::super::suites::DEFAULTS };
         let told = line(&suite, ended, Sums { passed: 5, failed: 0 }, true);
         let words: Vec<&str> = told.split_whitespace().collect();
         assert_eq!(words.join(" "), "unit 5 passed 0 failed 400 s 30 CPU s SET UP TWICE");

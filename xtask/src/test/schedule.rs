@@ -2,7 +2,7 @@
 //!
 //! Most suites wait more than they compute, by an amount that depends on the machine. So capacity is measured and not declared.
 
-use super::rings::{Load, Suite};
+use super::suites::{Load, Suite};
 
 /// Another suite starts only below this CPU utilization, in percent. The rest is headroom for suites with timeouts.
 const MAX_UTILIZATION: u64 = 65;
@@ -40,13 +40,13 @@ pub fn next(waiting: &[&Suite], running: &[&Suite], machine: Machine) -> Option<
 
 #[cfg(test)]
 mod tests {
-    use super::super::rings::RING;
+    use super::super::suites::DEFAULTS;
     use super::*;
 
-    const BUILD: &Suite = &Suite { name: "build", load: Load::Background, after: &[], ..RING };
+    const BUILD: &Suite = &Suite { name: "build", load: Load::Background, after: &[], ..DEFAULTS };
     const LINT: &Suite = &Suite { name: "lint", ..*BUILD };
-    const CLIENTS: &Suite = &Suite { name: "clients", after: &["build"], ..RING };
-    const CROWD: &Suite = &Suite { name: "crowd", load: Load::Alone, ..RING };
+    const CLIENTS: &Suite = &Suite { name: "clients", after: &["build"], ..DEFAULTS };
+    const CROWD: &Suite = &Suite { name: "crowd", load: Load::Alone, ..DEFAULTS };
     const IDLE: Machine = Machine { cores: 2, utilization: Some(10) };
     const BUSY: Machine = Machine { cores: 2, utilization: Some(90) };
 
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn each_heavy_suite_needs_two_cores() {
-        let groups = &Suite { name: "groups", load: Load::Heavy, ..RING };
+        let groups = &Suite { name: "groups", load: Load::Heavy, ..DEFAULTS };
         assert_eq!(next(&[groups], &[CLIENTS], BUSY), Some(0));
         assert_eq!(next(&[groups], &[groups], IDLE), None);
         assert_eq!(next(&[groups], &[groups], Machine { cores: 4, ..IDLE }), Some(0));

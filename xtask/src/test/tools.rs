@@ -2,7 +2,7 @@
 
 use std::process::{Command, Stdio};
 
-use super::rings::{Suite, When};
+use super::suites::{Suite, When};
 
 struct Tool {
     name: &'static str,
@@ -74,7 +74,7 @@ fn missing(suites: &[&Suite], succeeds: impl Fn(&str) -> bool) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::rings::with_prerequisites;
+    use super::super::suites::with_prerequisites;
     use super::*;
 
     fn reported(name: &str, absent: &[&str]) -> Vec<String> {

@@ -8,7 +8,7 @@ const WITH_LEAN: Crates = Crates::Broker(&["crates/testing/lean"]);
 const WITH_HISTORY: Crates = Crates::Broker(&["crates/testing/history"]);
 
 /// The default: a suite that runs the binary with its services.
-pub const RING: Suite = Suite {
+pub const DEFAULTS: Suite = Suite {
     name: "",
     load: Load::Shared,
     when: When::Always,
@@ -20,10 +20,10 @@ pub const RING: Suite = Suite {
 };
 
 /// A suite that uses no service.
-const BROKER: Suite = Suite { crates: Crates::Broker(&[]), ..RING };
+const BROKER: Suite = Suite { crates: Crates::Broker(&[]), ..DEFAULTS };
 
 /// A connector and a real server that is slow to install or to start.
-const HEAVY_SERVER: Suite = Suite { when: When::InRotation, after: WITH_TESTS, ..RING };
+const HEAVY_SERVER: Suite = Suite { when: When::InRotation, after: WITH_TESTS, ..DEFAULTS };
 
 /// Third-party clients, slowest first.
 const CLIENTS: &[Client] = &[
@@ -76,7 +76,7 @@ pub const SUITES: &[Suite] = &[
         crates: Crates::Programs(&[]),
         run: "conformance/lib/install nextest kafka kcat python go monitoring node java applications valgrind linters postgresql && \
               conformance/services/console/install && web/run install",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "build",
@@ -84,14 +84,14 @@ pub const SUITES: &[Suite] = &[
         after: &[],
         // With the examples, cargo resolves the same features as for the tests.
         run: "xtask/cargo-checked build --bins --examples",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "build-tests",
         load: Load::Background,
         after: &["build"],
         run: "xtask/cargo-checked build --tests",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "deny",
@@ -101,30 +101,30 @@ pub const SUITES: &[Suite] = &[
         // Advisories are skipped, because not every machine can reach their git repository. `cargo fetch` is needed because cargo-deny
         // checks the crates of every platform, including those that no local build has fetched.
         run: "conformance/lib/install deny && cargo fetch --quiet --locked && cargo deny --offline check bans licenses sources",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "tidy",
         after: &[],
         crates: Crates::All,
         run: "cargo xtask tidy && cargo xtask layers && cargo xtask pages --check",
-        ..RING
+        ..DEFAULTS
     },
-    Suite { name: "ci-sync", after: &[], crates: Crates::Programs(&[]), run: ".ci/test-sync", ..RING },
+    Suite { name: "ci-sync", after: &[], crates: Crates::Programs(&[]), run: ".ci/test-sync", ..DEFAULTS },
     Suite {
         name: "lint",
         load: Load::Background,
         after: &[],
         crates: Crates::All,
         run: "cargo fmt --all --check && CARGO_INCREMENTAL=0 cargo clippy --workspace --all-targets -- -D warnings",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "lint-others",
         after: &["install"],
         crates: Crates::Programs(&[]),
         run: "conformance/lint/run",
-        ..RING
+        ..DEFAULTS
     },
     // Five suites divide the Rust tests. Those that compare with Apache Kafka have `reference` in their path.
     Suite {
@@ -133,14 +133,14 @@ pub const SUITES: &[Suite] = &[
         after: WITH_TESTS,
         crates: Crates::All,
         run: "xtask/cargo-checked nextest -j $(($(nproc) + 1)) -E 'not (binary(processes) | binary(simulation) | test(reference))'",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "processes",
         after: WITH_TESTS,
         crates: Crates::Tests(&[BINARY]),
         run: "xtask/cargo-checked nextest -E 'binary(processes) - test(reference) - test(gets_its_quota)'",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "quota-rate",
@@ -148,7 +148,7 @@ pub const SUITES: &[Suite] = &[
         after: WITH_TESTS,
         crates: Crates::Tests(&[BINARY]),
         run: "xtask/cargo-checked nextest -E 'binary(processes) & test(gets_its_quota)'",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "reference",
@@ -156,7 +156,7 @@ pub const SUITES: &[Suite] = &[
         after: WITH_TESTS,
         crates: Crates::All,
         run: "xtask/cargo-checked nextest -E 'test(reference) - binary(simulation)'",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "simulation",
@@ -164,18 +164,18 @@ pub const SUITES: &[Suite] = &[
         after: WITH_TESTS,
         crates: Crates::Tests(&["crates/testing/sim"]),
         run: "xtask/cargo-checked nextest -E 'binary(simulation)'",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "doctests",
         after: WITH_TESTS,
         crates: Crates::All,
         run: "xtask/cargo-checked test --quiet --doc --no-fail-fast",
-        ..RING
+        ..DEFAULTS
     },
     // The limit is a tenth above the present size, so that growth is noticed. A release build is smaller, and may have 85 MiB.
-    Suite { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 72", ..RING },
-    Suite { name: "folded", after: &["build"], run: "conformance/scenarios/packages/folded", ..RING },
+    Suite { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 72", ..DEFAULTS },
+    Suite { name: "folded", after: &["build"], run: "conformance/scenarios/packages/folded", ..DEFAULTS },
     Suite {
         name: "mysql-server",
         crates: Crates::Tests(&["crates/connectors/connector-mysql"]),
@@ -207,7 +207,7 @@ pub const SUITES: &[Suite] = &[
         when: When::Usually,
         after: WITH_TESTS,
         run: "bench/instructions/run",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "conformance",
@@ -226,16 +226,16 @@ pub const SUITES: &[Suite] = &[
         after: &["install", "build"],
         // The artifacts that new users start with: test helpers, the container image and packages.
         run: "conformance/scenarios/testing/run && conformance/scenarios/container/run && conformance/scenarios/packages/run",
-        ..RING
+        ..DEFAULTS
     },
-    Suite { name: "stack", run: "conformance/scenarios/deployment/run stack", ..RING },
-    Suite { name: "examples", run: "conformance/scenarios/examples/run", ..RING },
+    Suite { name: "stack", run: "conformance/scenarios/deployment/run stack", ..DEFAULTS },
+    Suite { name: "examples", run: "conformance/scenarios/examples/run", ..DEFAULTS },
     Suite {
         name: "chart",
         after: &["install"],
         crates: Crates::Programs(&[]),
         run: "conformance/scenarios/deployment/run chart",
-        ..RING
+        ..DEFAULTS
     },
     Suite { name: "command-line", run: "conformance/oracles/command-line/run headwater", ..BROKER },
     Suite {
@@ -252,57 +252,65 @@ pub const SUITES: &[Suite] = &[
     },
     Suite { name: "acls", run: "conformance/oracles/acls/run headwater", ..BROKER },
     // Runs the manual's commands verbatim, with a separate home directory and network.
-    Suite { name: "docs", crates: Crates::All, run: "conformance/scenarios/docs/run", ..RING },
+    Suite { name: "docs", crates: Crates::All, run: "conformance/scenarios/docs/run", ..DEFAULTS },
     Suite { name: "flights", run: "conformance/scenarios/flights/run headwater", ..BROKER },
-    Suite { name: "registry", run: "conformance/services/registry/run headwater serializers kills", ..RING },
+    Suite {
+        name: "registry",
+        run: "conformance/services/registry/run headwater serializers kills",
+        ..DEFAULTS
+    },
     Suite {
         name: "worker",
         run: "conformance/services/connect/run headwater rest client commands kills",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "schemas",
         after: WITH_TESTS,
         run: "conformance/services/registry/run headwater interop commands validation",
-        ..RING
+        ..DEFAULTS
     },
-    Suite { name: "sql", run: "conformance/services/sql/run headwater shell client differential", ..RING },
+    Suite {
+        name: "sql",
+        run: "conformance/services/sql/run headwater shell client differential",
+        ..DEFAULTS
+    },
     Suite {
         name: "web",
         after: &["install"],
         crates: Crates::Programs(&["crates/services/console"]),
         run: "web/run check",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "web-assets",
         after: &["web"],
         crates: Crates::Programs(&["crates/services/console"]),
         run: "web/run compare",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "console-messages",
         load: Load::Heavy,
         run: "conformance/services/console/run headwater messages",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "console-pages",
         load: Load::Heavy,
         run: "conformance/services/console/run headwater pages sql",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "console-connectors",
         run: "conformance/services/console/run headwater connectors",
-        ..RING
+        ..DEFAULTS
     },
-    Suite { name: "console-sign-on", run: "conformance/services/console/run headwater sign-on", ..RING },
+    Suite { name: "console-sign-on", run: "conformance/services/console/run headwater sign-on", ..DEFAULTS },
     Suite {
         name: "console-clusters",
         run: "conformance/services/console/run headwater secured outage",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "streams",
@@ -316,13 +324,13 @@ pub const SUITES: &[Suite] = &[
         after: WITH_TESTS,
         crates: Crates::Tests(&["crates/core/topology"]),
         run: "conformance/oracles/topology/run 200",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "streams-library",
         after: WITH_TESTS,
         run: "ROUNDS=3 conformance/services/streams/run headwater",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "streams-groups",
@@ -337,7 +345,7 @@ pub const SUITES: &[Suite] = &[
         after: WITH_TESTS,
         crates: Crates::Programs(&[BINARY, "crates/testing/streams-bench"]),
         run: "STREAMS_BENCH=${CARGO_TARGET_DIR:-target}/checked/streams-bench bench/streams/handover",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "connect",
@@ -354,7 +362,7 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/scenarios/groups/run headwater java confluent-kafka franz-go",
         ..BROKER
     },
-    Suite { name: "queues", load: Load::Heavy, run: "conformance/scenarios/queues/run", ..RING },
+    Suite { name: "queues", load: Load::Heavy, run: "conformance/scenarios/queues/run", ..DEFAULTS },
     Suite {
         name: "errors",
         after: WITH_TESTS,
@@ -365,14 +373,14 @@ pub const SUITES: &[Suite] = &[
             "crates/services/idempotent",
         ]),
         run: "conformance/scenarios/errors/run headwater",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "connectors",
         run: "conformance/services/connectors/run mariadb redis http salesforce mirror mirror-msk registry",
-        ..RING
+        ..DEFAULTS
     },
-    Suite { name: "disaster", run: "conformance/scenarios/copies/run disaster", ..RING },
+    Suite { name: "disaster", run: "conformance/scenarios/copies/run disaster", ..DEFAULTS },
     Suite {
         name: "jdbc",
         after: WITH_TESTS,
@@ -383,79 +391,79 @@ pub const SUITES: &[Suite] = &[
             "crates/connectors/connector-outbox",
         ]),
         run: "conformance/services/jdbc/run crates example failures outbox-postgresql copy",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "postgres",
         after: WITH_TESTS,
         crates: Crates::Tests(&["crates/connectors/connector-postgres"]),
         run: "conformance/services/postgres/run connector",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "binlog",
         crates: Crates::Tests(&[BINARY, "crates/connectors/connector-mysql"]),
         after: WITH_TESTS,
         run: "conformance/services/mysql/run connector mariadb && conformance/services/mysql/run events mariadb",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "round-trip",
         run: "conformance/services/round-trip/run postgresql --planted && conformance/services/round-trip/run mariadb --seeds 2",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "debezium",
         run: "conformance/services/postgres/run events && conformance/services/postgres/run outages",
-        ..RING
+        ..DEFAULTS
     },
     Suite { name: "quorum", run: "conformance/oracles/quorum/run", ..BROKER },
     Suite {
         name: "mixed",
         crates: WITH_HISTORY,
         run: "conformance/scenarios/mixed/run headwater sample",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "failovers",
         load: Load::Heavy,
         crates: WITH_HISTORY,
         run: "conformance/scenarios/mixed/run headwater failovers",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "nemesis",
         crates: WITH_HISTORY,
         run: "FAULTS=5 conformance/scenarios/mixed/run headwater nemesis",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "hostile",
         load: Load::Alone,
         crates: Crates::Broker(&["crates/testing/hostile"]),
         run: "conformance/scenarios/hostile/run 5000",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "crowd",
         load: Load::Alone,
         crates: WITH_LEAN,
         run: "conformance/scenarios/crowd/run 500 50",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "kills",
         crates: WITH_LEAN,
         run: "conformance/scenarios/kills/run headwater $([ $quick ] && echo 5 || echo 30)",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "handover",
         run: "conformance/scenarios/handover/run standalone $([ $quick ] || echo static live)",
         ..BROKER
     },
-    Suite { name: "tiered-readers", run: "conformance/scenarios/tiered/run readers", ..RING },
-    Suite { name: "tiered-s3", run: "conformance/scenarios/tiered/run s3", ..RING },
+    Suite { name: "tiered-readers", run: "conformance/scenarios/tiered/run readers", ..DEFAULTS },
+    Suite { name: "tiered-s3", run: "conformance/scenarios/tiered/run s3", ..DEFAULTS },
     Suite {
         name: "tiered-handover",
         when: When::Usually,
@@ -470,7 +478,7 @@ pub const SUITES: &[Suite] = &[
         files: Some(&["run"]),
         clients: CLIENTS,
         run: "conformance/run apache $clients",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-logins",
@@ -478,7 +486,7 @@ pub const SUITES: &[Suite] = &[
         after: &["install"],
         files: Some(&["oracles/logins"]),
         run: "conformance/oracles/logins/run apache",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-acls",
@@ -486,7 +494,7 @@ pub const SUITES: &[Suite] = &[
         after: &["install"],
         files: Some(&["oracles/acls"]),
         run: "conformance/oracles/acls/run apache",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-streams",
@@ -494,7 +502,7 @@ pub const SUITES: &[Suite] = &[
         after: &["install"],
         files: Some(&["scenarios/streams"]),
         run: "conformance/scenarios/streams/run apache exactly_once_v2",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-connect",
@@ -502,7 +510,7 @@ pub const SUITES: &[Suite] = &[
         after: &["install"],
         files: Some(&["scenarios/connect"]),
         run: "conformance/scenarios/connect/run apache",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-groups",
@@ -512,7 +520,7 @@ pub const SUITES: &[Suite] = &[
         files: Some(&["scenarios/groups"]),
         clients: MEMBERS,
         run: "conformance/scenarios/groups/run apache $clients",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-flights",
@@ -520,7 +528,7 @@ pub const SUITES: &[Suite] = &[
         after: &["install"],
         files: Some(&["scenarios/flights", "clients/franz-go"]),
         run: "conformance/scenarios/flights/run apache",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-scripts",
@@ -528,7 +536,7 @@ pub const SUITES: &[Suite] = &[
         after: &["install"],
         files: Some(&["oracles/controller"]),
         run: "conformance/oracles/controller/run",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-mixed",
@@ -538,7 +546,7 @@ pub const SUITES: &[Suite] = &[
         after: &["install", "build"],
         files: Some(&["scenarios/mixed"]),
         run: "FAULTS=4 conformance/scenarios/mixed/run apache sample failovers",
-        ..RING
+        ..DEFAULTS
     },
     Suite {
         name: "control-kills",
@@ -547,6 +555,6 @@ pub const SUITES: &[Suite] = &[
         after: &["install", "build"],
         files: Some(&["scenarios/kills"]),
         run: "conformance/scenarios/kills/run apache 3",
-        ..RING
+        ..DEFAULTS
     },
 ];

@@ -3,7 +3,7 @@
 mod table;
 
 #[cfg(test)]
-pub use table::RING;
+pub use table::DEFAULTS;
 pub use table::SUITES;
 
 /// The directory of the binary's crate.
