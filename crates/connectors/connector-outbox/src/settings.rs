@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use headwater_base::backoff::Backoff;
+use headwater_connect_data::java::brace_group_numbers;
 use headwater_connect_data::{
     ConfigDef, ConnectError, Named, Properties, Result, Secret, Setting, choices, settings,
 };
@@ -152,7 +153,7 @@ impl Settings {
                 .collect::<Result<_, _>>()
                 .map_err(invalid(PLACEMENT))?,
             topic_pattern: config.topic_pattern,
-            topic_replacement: numbered_groups_in_braces(&config.topic_replacement),
+            topic_replacement: brace_group_numbers(&config.topic_replacement),
             sends_tombstones: config.sends_tombstones,
             sends_bytes: config.payload_type == PayloadType::Bytes,
             notification_failures: config.notification_failures,
@@ -196,9 +197,4 @@ fn placement(entry: &str) -> Result<(String, Placement), String> {
         [column, "partition", ..] => Ok((column.to_owned(), Placement::Partition)),
         _ => Err(format!("{entry:?} is not COLUMN:header, COLUMN:header:NAME or COLUMN:partition")),
     }
-}
-
-/// Java reads `$1_x` as group 1 and text, the regex crate as a group named `1_x`.
-fn numbered_groups_in_braces(replacement: &str) -> String {
-    Regex::new(r"\$([0-9])").expect("the pattern is valid").replace_all(replacement, "$${$1}").into_owned()
 }

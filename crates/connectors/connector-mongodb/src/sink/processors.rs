@@ -1,6 +1,6 @@
 //! The post-processors (`post.processor.chain`) that modify a record's key and value documents before they are written to MongoDB.
 
-use headwater_connect_data::java::full_match_regex;
+use headwater_connect_data::java::{brace_group_numbers, full_match_regex, search_regex};
 use headwater_connect_data::{Named, Result};
 use headwater_connector_api::{Problem, SinkRecord};
 use mongodb::bson::{Bson, DateTime, Document};
@@ -55,9 +55,7 @@ impl Processor {
                 Renaming::new(&regex::escape(member(entry, "oldName")?), "(?s)^.*$", replacement)
             })?,
             ProcessorClass::RenameByPattern => renamings(&config.renaming_patterns, |entry| {
-                // Put group numbers in braces: Java reads `$1a` as group 1 followed by `a`, but the `regex` crate as a group name.
-                let groups = Regex::new(r"\$(\d)").map_err(|error| error.to_string())?;
-                let replacement = groups.replace_all(member(entry, "replace")?, "$${${1}}").into_owned();
+                let replacement = brace_group_numbers(member(entry, "replace")?);
                 Renaming::new(member(entry, "regexp")?, member(entry, "pattern")?, replacement)
             })?,
             ProcessorClass::AllowKey => Self::Project(Part::Key, Projection::allow(paths(Part::Key))),
@@ -103,11 +101,7 @@ impl Processor {
 
 impl Renaming {
     fn new(path: &str, pattern: &str, replacement: String) -> Result<Self, String> {
-        Ok(Self {
-            path: full_match_regex(path)?,
-            pattern: Regex::new(pattern).map_err(|error| error.to_string())?,
-            replacement,
-        })
+        Ok(Self { path: full_match_regex(path)?, pattern: search_regex(pattern)?, replacement })
     }
 }
 

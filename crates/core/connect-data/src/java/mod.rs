@@ -10,6 +10,6 @@ pub use headwater_java::gregorian_calendar::{date_of, days_of};
 pub use literal::parse_literal;
 pub use number::{FloatText, decimal_text, parse_decimal};
 pub(crate) use number::{parse_float, truncate_decimal};
-pub use pattern::full_match_regex;
 pub(crate) use pattern::{Replacement, backtracking_full_match_regex};
+pub use pattern::{brace_group_numbers, full_match_regex, search_regex};
 pub use text::literal_text;

@@ -26,10 +26,23 @@ fn compile(pattern: &str) -> Result<Regex, String> {
 ///
 /// Patterns with look-around or backreferences are rejected at compile time, so that matching never returns an error.
 pub fn full_match_regex(pattern: &str) -> Result<regex::Regex, String> {
-    anchored(pattern, |pattern| {
-        regex::Regex::new(pattern)
-            .map_err(|error| format!("Invalid regex: {}", headwater_java_regex::reason(&error)))
-    })
+    anchored(pattern, compile_linear)
+}
+
+/// Compiles a pattern that may match anywhere in a text, as with Java's `Matcher.find`. It has the limits of [`full_match_regex`].
+pub fn search_regex(pattern: &str) -> Result<regex::Regex, String> {
+    compile_linear(&translated(pattern))
+}
+
+fn compile_linear(pattern: &str) -> Result<regex::Regex, String> {
+    regex::Regex::new(pattern)
+        .map_err(|error| format!("Invalid regex: {}", headwater_java_regex::reason(&error)))
+}
+
+/// Writes each `$1` of a replacement string as `${1}`. Java reads `$1_x` as group 1 and text, the `regex` crate as a group named `1_x`.
+pub fn brace_group_numbers(replacement: &str) -> String {
+    let numbers = regex::Regex::new(r"\$([0-9])").expect("the pattern is valid");
+    numbers.replace_all(replacement, "$${$1}").into_owned()
 }
 
 /// Compiles a Java pattern that must match the whole input. Unlike [`full_match_regex`], it supports lookaround and backreferences.
@@ -116,6 +129,12 @@ fn template(regex: &Regex, replacement: &str) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_search_pattern_and_its_replacement_have_the_syntax_of_java() {
+        let regex = search_regex(r"\Q.\E\<(\d)").expect("the pattern is valid");
+        assert_eq!(regex.replace_all("a.<1 ab<2", brace_group_numbers("$1_x")), "a1_x ab<2");
+    }
 
     #[test]
     fn a_look_around_pattern_can_repeat_a_class() {

@@ -110,3 +110,13 @@ fn the_outage_of_a_buffering_sink_ends_when_it_accepts_the_failed_record() {
     with("archiving", |system| system.is_down = false);
     eventually(|| worker.tasks("archiving", "retrying"), json!([null]));
 }
+
+#[test]
+fn a_sink_subscribes_by_a_pattern_in_the_syntax_of_java() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    produce(&broker, "shop-returns", &["unwanted"]);
+    produce(&broker, "shop.orders", &["wanted"]);
+    worker.put_sink("quoted", "", json!({"topics.regex": r"\Qshop.\E[a-z]+"}));
+    eventually(|| stored("quoted"), vec!["wanted".to_owned()]);
+}

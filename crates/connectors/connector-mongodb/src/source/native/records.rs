@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_connect_data::java::search_regex;
 use headwater_connect_data::{ErrorTolerance, Record, Result, Schema, SchemaAndValue, SchemaType, Value};
 use headwater_connector_api::{Context, Fields, Problem};
 use mongodb::bson::{Document, RawBsonRef, RawDocument, RawDocumentBuf, cstr, doc};
@@ -68,7 +69,7 @@ impl Records {
                 true => Content::Document,
             },
             uses_document_key: config.uses_document_key,
-            copied_namespaces: Regex::new(namespaces).map_err(|error| namespaces.invalid(error))?,
+            copied_namespaces: search_regex(namespaces).map_err(|error| namespaces.invalid(error))?,
             copy_stages: copy_stages(config)?,
             event_stages: pipeline(&config.pipeline)?,
             tolerance: match config.mongo_dead_letter_topic.as_ref().or(config.dead_letter_topic.as_ref()) {

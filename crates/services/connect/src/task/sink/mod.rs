@@ -21,7 +21,7 @@ use std::time::Duration;
 use headwater_client::consumer::{ConsumerEvent, Discontinuity, DiscontinuityKind};
 use headwater_client::shared::SharedConsumer;
 use headwater_client::{Batch, TopicPartition};
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, Result, java};
 use headwater_connector_api::{Durable, Flush, SinkConnector, SinkTask, TopicInfo};
 use tokio::time::{Instant, sleep_until};
 
@@ -102,7 +102,10 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     let mut consumer = builder.build().map_err(connect_error)?;
     consumer.report_discontinuities().await.map_err(connect_error)?;
     let subscribed = match &config.topics_regex {
-        Some(pattern) => consumer.subscribe_pattern(pattern).await,
+        Some(pattern) => {
+            let translated = java::full_match_regex(pattern).map_err(ConnectError::config)?;
+            consumer.subscribe_pattern(translated.as_str()).await
+        }
         None => {
             consumer
                 .subscribe(Vec::from_iter(
