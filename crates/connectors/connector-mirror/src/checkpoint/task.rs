@@ -148,7 +148,15 @@ impl CheckpointTask {
                     .tolerate(Cluster::Target, &format!("Cannot commit offsets for group {group}"), outcome)?
                     .is_some()
                 {
-                    tracing::debug!(group, partitions = due.len(), "committed offsets in the target");
+                    if due.iter().all(|it| self.committed.contains_key(&key(it))) {
+                        tracing::debug!(group, partitions = due.len(), "committed offsets in the target");
+                    } else {
+                        tracing::info!(
+                            group,
+                            partitions = due.len(),
+                            "started to commit offsets in the target"
+                        );
+                    }
                     self.committed.extend(due.iter().map(|it| (key(it), it.downstream)));
                 }
             }

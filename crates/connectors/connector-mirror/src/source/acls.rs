@@ -10,7 +10,8 @@ use super::topics::Admins;
 use crate::cluster::Cluster;
 use crate::flow::Flow;
 
-pub(super) async fn sync(flow: &Flow, admins: &Admins) -> Result<()> {
+/// Copies the ACLs, and logs those that are not in `copied`, the sorted ACLs of the last successful call.
+pub(super) async fn sync(flow: &Flow, admins: &Admins, copied: &mut Vec<AclBinding>) -> Result<()> {
     let filter = AclBindingFilter {
         resource_type: AclResourceType::Topic,
         name: None,
@@ -27,15 +28,22 @@ pub(super) async fn sync(flow: &Flow, admins: &Admins) -> Result<()> {
                 flow.tolerate(Cluster::Source, "Cannot read ACLs (sync.topic.acls.enabled)", outcome)?
             }
         };
-    let acls = Vec::from_iter(described.into_iter().flatten().filter_map(|acl| of_target(flow, acl)));
+    let mut acls = Vec::from_iter(described.into_iter().flatten().filter_map(|acl| of_target(flow, acl)));
     if acls.is_empty() {
         return Ok(());
     }
-    let count = acls.len();
+    acls.sort_unstable();
+    let requested = acls.clone();
     let created = admins.target.run(async move |admin| {
-        admin.create_acls(acls).await?.into_iter().try_for_each(|(_, outcome)| outcome)
+        admin.create_acls(requested).await?.into_iter().try_for_each(|(_, outcome)| outcome)
     });
-    let created = created.await.flatten().inspect(|()| tracing::info!(count, "copied ACLs to the target"));
+    let created = created.await.flatten();
+    if created.is_ok() {
+        for acl in acls.iter().filter(|acl| copied.binary_search(acl).is_err()) {
+            tracing::info!(topic = %acl.pattern.name, entry = ?acl.entry, "copied an ACL to the target");
+        }
+        *copied = acls;
+    }
     flow.tolerate(Cluster::Target, "Cannot create ACLs (sync.topic.acls.enabled)", created).map(drop)
 }
 

@@ -34,7 +34,7 @@ const PROPAGATION_INTERVAL: Duration = Duration::from_millis(200);
 const PROPAGATION_ATTEMPTS: usize = 150;
 
 /// Why a record cannot be written yet.
-pub(super) enum Obstacle {
+pub(super) enum WriteBlocker {
     /// The name and value of a setting that the target topic needs in order to accept the record.
     Setting(&'static str, String),
     /// A problem that the task cannot fix, with a message that gives the cause and the remedy.
@@ -83,7 +83,7 @@ impl Limits {
         }
     }
 
-    pub(super) fn obstacle(&self, record: &ConsumedRecord<'_>, now_ms: i64) -> Option<Obstacle> {
+    pub(super) fn obstacle(&self, record: &ConsumedRecord<'_>, now_ms: i64) -> Option<WriteBlocker> {
         let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
         let headers: usize =
             record.headers().map(|(name, value)| HEADER_OVERHEAD + name.len() + length(value)).sum();
@@ -91,23 +91,23 @@ impl Limits {
         let age_ms = if record.timestamp() < 0 { 0 } else { now_ms - record.timestamp() };
         let codec = record.batch_info().codec;
         Some(if bytes > self.max_request_bytes {
-            Obstacle::Permanent(format!(
+            WriteBlocker::Permanent(format!(
                 "the record has {bytes} bytes. Raise {MAX_REQUEST_SIZE} and producer.override.buffer.memory."
             ))
         } else if self.requires_key && record.key().is_none() {
-            Obstacle::Permanent(
+            WriteBlocker::Permanent(
                 "the record has no key, and the topic is compacted. Wait until the source's cleaner has removed it.".to_owned(),
             )
         } else if bytes > self.max_bytes {
-            Obstacle::Setting(MAX_BYTES, (2 * bytes).min(self.max_request_bytes).to_string())
+            WriteBlocker::Setting(MAX_BYTES, (2 * bytes).min(self.max_request_bytes).to_string())
         } else if self.replaces_timestamps {
-            Obstacle::Setting(TIMESTAMP_TYPE, "CreateTime".to_owned())
+            WriteBlocker::Setting(TIMESTAMP_TYPE, "CreateTime".to_owned())
         } else if CLOCK_MARGIN_MS.saturating_add(age_ms) > self.max_before_ms {
-            Obstacle::Setting(MAX_BEFORE, i64::MAX.to_string())
+            WriteBlocker::Setting(MAX_BEFORE, i64::MAX.to_string())
         } else if CLOCK_MARGIN_MS.saturating_sub(age_ms) > self.max_after_ms {
-            Obstacle::Setting(MAX_AFTER, i64::MAX.to_string())
+            WriteBlocker::Setting(MAX_AFTER, i64::MAX.to_string())
         } else if self.needs_codec && codec != Codec::None {
-            Obstacle::Setting(COMPRESSION, codec.name().to_owned())
+            WriteBlocker::Setting(COMPRESSION, codec.name().to_owned())
         } else {
             return None;
         })

@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tracing::Instrument as _;
 
-use super::limits::{self, COMPRESSION, Limits, Obstacle};
+use super::limits::{self, COMPRESSION, Limits, WriteBlocker};
 use super::position::{Position, is_other_topic};
 use super::syncs::SyncWriter;
 use super::topic_settings::{self, SettingRules};
@@ -214,8 +214,8 @@ impl MirrorTask {
         for (index, record) in records.iter().enumerate() {
             while let Some(obstacle) = limits.obstacle(record, now_ms) {
                 let (name, value) = match obstacle {
-                    Obstacle::Setting(name, value) => (name, value),
-                    Obstacle::Permanent(cause) => return Ok(Some((index, cause))),
+                    WriteBlocker::Setting(name, value) => (name, value),
+                    WriteBlocker::Permanent(cause) => return Ok(Some((index, cause))),
                 };
                 match limits::change(&self.admins.target, remote, name, &value).await {
                     Ok(()) => {}
@@ -340,12 +340,13 @@ fn copy_settings_and_acls(
     let copy = async move {
         // Only warn if syncing topic settings or ACLs fails, so that records keep being mirrored. The next interval retries.
         let warn = |error: ConnectError| flow.context.warn(error.to_string());
+        let mut copied_acls = Vec::new();
         loop {
             if settings_timer.take() {
                 topic_settings::sync(&flow, &rules, &admins, &topics).await.unwrap_or_else(warn);
             }
             if acls_timer.take() {
-                acls::sync(&flow, &admins).await.unwrap_or_else(warn);
+                acls::sync(&flow, &admins, &mut copied_acls).await.unwrap_or_else(warn);
             }
             settings_timer.wait().await;
         }
