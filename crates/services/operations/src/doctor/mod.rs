@@ -35,7 +35,7 @@ pub struct Finding {
 }
 
 /// The diagnostic rules, the most urgent first.
-const RULES: [fn(&Facts) -> Vec<Finding>; 24] = [
+const RULES: [fn(&Facts) -> Vec<Finding>; 25] = [
     durability::unknown,
     durability::nodes_down,
     durability::leaderless_partitions,
@@ -43,6 +43,7 @@ const RULES: [fn(&Facts) -> Vec<Finding>; 24] = [
     integrity::truncated_records,
     integrity::damaged_replicas,
     tiers::problems,
+    tiers::compacted,
     tiers::fragile_metadata,
     queues::refused_dead_letters,
     queues::stalled_share_groups,

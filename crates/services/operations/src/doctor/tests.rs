@@ -255,6 +255,17 @@ fn only_local_retention_counts_for_the_disk_of_a_tiered_topic() {
 }
 
 #[test]
+fn a_tiered_topic_that_inherits_compaction_is_reported() {
+    let mut facts = healthy();
+    let settings = facts.settings.entry("t".to_owned()).or_default();
+    settings.values.insert("cleanup.policy".to_owned(), "compact,delete".to_owned());
+    let is_reported = |facts: &Facts| examine(facts).iter().any(|it| it.check == "tiered-compaction");
+    assert!(!is_reported(&facts));
+    tier(&mut facts);
+    assert!(is_reported(&facts));
+}
+
+#[test]
 fn tiered_storage() {
     found("tiered-storage", |facts| facts.tiers.problems.push(TierProblem::default()));
     let mut facts = healthy();

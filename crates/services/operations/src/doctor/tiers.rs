@@ -35,6 +35,21 @@ fn sizes(facts: &Facts) -> Option<String> {
     ))
 }
 
+/// Reports tiered topics that are compacted. A topic's own settings cannot cause this, but the brokers' `log.cleanup.policy` can.
+pub(super) fn compacted(facts: &Facts) -> Vec<Finding> {
+    let topics = facts.settings.iter().filter(|(_, settings)| {
+        settings.is_tiered() && settings.values.get("cleanup.policy").is_some_and(|it| it.contains("compact"))
+    });
+    let findings = topics.map(|(topic, _)| Finding {
+        check: "tiered-compaction",
+        title: format!("The tiered topic {topic} is compacted"),
+        evidence: "It inherits log.cleanup.policy from the brokers. Tiered storage supports only cleanup.policy=delete.".to_owned(),
+        advice: "Set the topic's own policy. Its retention limits then apply:".to_owned(),
+        command: facts.command("kafka-configs", &format!("--alter --topic {topic} --add-config cleanup.policy=delete")),
+    });
+    findings.collect()
+}
+
 /// Reports a metadata topic that can lose records which the tiered topics still need.
 pub(super) fn fragile_metadata(facts: &Facts) -> Vec<Finding> {
     let Some((_, partitions)) = facts.topics().find(|(name, _)| *name == METADATA_TOPIC) else {
