@@ -75,7 +75,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/core/schema",
         ours: &["java"],
-        others: &["base64", "md-5", "regex", "regex-syntax", "serde_json", "thiserror"],
+        others: &["base64", "md-5", "percent-encoding", "regex", "regex-syntax", "serde_json", "thiserror"],
     },
     // Files come as CSV or JSON, in UTF-8 or UTF-16.
     Row {

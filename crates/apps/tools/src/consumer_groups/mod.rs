@@ -114,12 +114,8 @@ pub(crate) fn print_error(console: &mut Console, message: &str) {
 }
 
 fn validate(regex: &str, console: &mut Console) {
-    match Pattern::compile(regex) {
+    match Pattern::new(regex) {
         Ok(_) => console.line(format!("The regular expression `{regex}` is valid.")),
-        Err(message) => {
-            let prefix = format!("SubscribedTopicRegex `{regex}` is not a valid regular expression: ");
-            let why = message.strip_prefix(&prefix).unwrap_or(&message);
-            console.line(format!("The regular expression `{regex}` is invalid: {why}"));
-        }
+        Err(error) => console.line(format!("The regular expression `{regex}` is invalid: {error}.")),
     }
 }

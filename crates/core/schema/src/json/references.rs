@@ -128,7 +128,7 @@ impl<'a> Resolver<'a> {
         let Some(document) = self.by_uri.get(&uri).or_else(|| self.by_name.get(name)).cloned() else {
             return Ok(None);
         };
-        let pointer = percent_decode(fragment);
+        let pointer = percent_encoding::percent_decode_str(fragment).decode_utf8_lossy().into_owned();
         if !pointer.is_empty() && !pointer.starts_with('/') {
             let base = self.enter(&document)?.base;
             self.uri_bytes.spend(base.len())?;
@@ -162,18 +162,6 @@ impl<'a> Resolver<'a> {
 
 fn split_fragment(uri: &str) -> (&str, &str) {
     uri.split_once('#').unwrap_or((uri, ""))
-}
-
-fn percent_decode(text: &str) -> String {
-    let mut pieces = text.split('%');
-    let mut bytes = pieces.next().unwrap_or_default().as_bytes().to_vec();
-    for piece in pieces {
-        match piece.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => bytes.extend([byte].into_iter().chain(piece[2..].bytes())),
-            None => bytes.extend([b'%'].into_iter().chain(piece.bytes())),
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// Splits a URI into its scheme, its authority with the two slashes, and its path.

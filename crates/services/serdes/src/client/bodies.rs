@@ -1,8 +1,7 @@
 //! The JSON request and response bodies, and the URL paths, of the schema registry's REST API.
 
 use headwater_schema::SchemaType;
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
 use super::{Registration, SubjectVersion};
 use crate::{Error, Reference, Result, SchemaText};
@@ -70,14 +69,18 @@ impl SchemaBody {
 
 /// Serializes a schema as a request body. Fields with default values are omitted, because old registries reject unknown fields.
 pub(super) fn request(schema: &SchemaText) -> String {
-    let mut body = json!({"schema": schema.text});
-    if schema.format != SchemaType::Avro {
-        body["schemaType"] = schema.format.as_str().into();
+    #[derive(Serialize)]
+    #[serde(rename_all = "camelCase")]
+    struct Request<'a> {
+        schema: &'a str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        schema_type: Option<&'a str>,
+        #[serde(skip_serializing_if = "<[_]>::is_empty")]
+        references: &'a [Reference],
     }
-    if !schema.references.is_empty() {
-        body["references"] = json!(schema.references);
-    }
-    body.to_string()
+    let schema_type = (schema.format != SchemaType::Avro).then(|| schema.format.as_str());
+    let request = Request { schema: &schema.text, schema_type, references: &schema.references };
+    serde_json::to_string(&request).expect("the request has only strings and integers")
 }
 
 pub(super) fn path_segment(text: &str) -> String {
