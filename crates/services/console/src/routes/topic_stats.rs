@@ -20,7 +20,7 @@ use crate::log_bounds::LogBounds;
 const MAX_TOPICS: usize = 1_000;
 
 /// The topic statistics fetched from the brokers. Entries whose requests were rejected are missing.
-struct Figures {
+struct BrokerTopicStats {
     starts: Offsets,
     ends: Offsets,
     newest: Offsets,
@@ -30,7 +30,7 @@ struct Figures {
     readers: HashMap<String, BTreeMap<String, i64>>,
 }
 
-impl Figures {
+impl BrokerTopicStats {
     async fn of(call: &Call, topics: &[TopicMetadata]) -> Self {
         let kafka = &call.kafka;
         let offsets = async {
@@ -159,7 +159,7 @@ pub(super) async fn many(
     }
     let mut topics = call.kafka.metadata(Some(request.names)).await?.topics;
     topics.retain(|topic| topic.error_code == 0);
-    let figures = Figures::of(&call, &topics).await;
+    let figures = BrokerTopicStats::of(&call, &topics).await;
     Ok(Json(topics.iter().map(|topic| figures.stats(&call, topic)).collect()))
 }
 
@@ -167,7 +167,7 @@ pub(super) async fn one(call: Call, Path(name): Path<String>) -> Result<Json<Top
     use AclOperation::{Alter, AlterConfigs, Delete, DescribeConfigs, Read, Write};
     let topic = call.kafka.topic(&name).await?;
     let (figures, tiers) =
-        tokio::join!(Figures::of(&call, std::slice::from_ref(&topic)), tiers(&call, &topic));
+        tokio::join!(BrokerTopicStats::of(&call, std::slice::from_ref(&topic)), tiers(&call, &topic));
     let partitions = topic.partitions.iter().zip(partitions_of(&topic)).map(|(it, key)| Partition {
         partition: it.partition_index,
         leader: (it.leader_id >= 0).then_some(it.leader_id),

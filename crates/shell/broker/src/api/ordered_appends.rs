@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use headwater_runtime::sync::oneshot;
 use headwater_storage::partition::{
-    Acks, DeferredAppends, Partition, PendingAppend, ProduceTerms, Refused, TransactionalBatch,
+    Acks, DeferredAppends, Partition, PendingAppend, ProduceOptions, Refused, TransactionalBatch,
 };
 
 use super::transactional_appends::VerifiedAppend;
@@ -40,9 +40,9 @@ impl OrderedAppends {
         let transaction = transactional_id.and_then(|id| Some((id, TransactionalBatch::of(batch)?)));
         let verified = transaction.and_then(|(id, it)| VerifiedAppend::start(&partition, id, it, version));
         if validation.is_none() && verified.is_none() && !self.is_waiting(&partition.id) {
-            let terms = ProduceTerms {
+            let terms = ProduceOptions {
                 deferred: deferred.filter(|_| transaction.is_none()),
-                ..ProduceTerms::default()
+                ..ProduceOptions::default()
             };
             return partition.append(&broker.runtime, batch, acks, version, terms);
         }
@@ -64,7 +64,7 @@ impl OrderedAppends {
                     Some(verified) => Some(verified.ask(&broker).await.map_err(Refused::code)?),
                     None => None,
                 };
-                let terms = ProduceTerms { verification, ..ProduceTerms::default() };
+                let terms = ProduceOptions { verification, ..ProduceOptions::default() };
                 Ok(partition.append(&broker.runtime, &mut batch, acks, version, terms))
             };
             let pending = append.await.unwrap_or_else(|refused| PendingAppend::Made(Err(refused)));

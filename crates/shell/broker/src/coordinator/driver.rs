@@ -18,7 +18,7 @@ use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression};
 use headwater_runtime::sync::{Closed, Either, Either3, mpsc, oneshot, select2, select3};
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick, exempt};
 use headwater_storage::partition::{
-    Acks, Committed, Partition, PendingAppend, ProduceTerms, Verification, Waiter,
+    Acks, Committed, Partition, PendingAppend, ProduceOptions, Verification, Waiter,
 };
 
 use super::load::LoadError;
@@ -316,7 +316,7 @@ impl<S: CoordinatorService> Driver<S> {
             let (partition, runtime) = (&self.start.partition, &self.runtime);
             let append = match transaction {
                 None => {
-                    let terms = ProduceTerms { waiter: Waiter::Patient, ..ProduceTerms::default() };
+                    let terms = ProduceOptions { waiter: Waiter::Patient, ..ProduceOptions::default() };
                     partition.append(runtime, &mut batch, Acks::All, APPEND_VERSION, terms)
                 }
                 Some(_) => partition.append_as_coordinator(runtime, &mut batch, -1, verification),

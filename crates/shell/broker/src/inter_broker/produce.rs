@@ -10,7 +10,7 @@ use headwater_protocol::Records;
 use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use headwater_runtime::Runtime;
 use headwater_storage::partition::table::PartitionTable;
-use headwater_storage::partition::{Acks, Partition, ProduceTerms};
+use headwater_storage::partition::{Acks, Partition, ProduceOptions};
 
 use super::{InterBrokerSender, RemoteBroker};
 
@@ -67,7 +67,7 @@ impl InternalProducer<'_> {
             Leader::Local(log) => {
                 let runtime = self.runtime;
                 let append =
-                    log.append(runtime, &mut batch, Acks::All, PRODUCE_VERSION, ProduceTerms::default());
+                    log.append(runtime, &mut batch, Acks::All, PRODUCE_VERSION, ProduceOptions::default());
                 let committed = append.committed(runtime, runtime.now() + PRODUCE_TIMEOUT).await;
                 return committed.map(drop).map_err(|refused| refused.code);
             }

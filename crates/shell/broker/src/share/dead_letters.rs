@@ -36,7 +36,7 @@ const DOWNLOAD_RECHECK: Duration = Duration::from_millis(500);
 /// The key and the value of a record.
 type Content = (Option<Vec<u8>>, Option<Vec<u8>>);
 /// The keys and values that one log read found for dead-lettering, by offset, and the end of the offset range that the read covered.
-type Copies = (BTreeMap<Offset, Content>, Offset);
+type RecordsByOffset = (BTreeMap<Offset, Content>, Offset);
 
 struct DeadLetterRecord<'a> {
     offset: Offset,
@@ -148,7 +148,7 @@ async fn create(context: &ShareContext, name: &str) -> Result<(), String> {
 
 /// Reads the original records for dead letters, waiting if they must be downloaded from remote storage. Failing instead would restart the
 /// dead-letter write, which might never find all its records cached at once.
-async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<Copies, String> {
+async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<RecordsByOffset, String> {
     let (context, parked) = (&source.context, Arc::new(ParkedFetch::default()));
     loop {
         let (log, remote, park) = (Arc::clone(&source.log), context.remote.clone(), Arc::clone(&parked));
@@ -167,7 +167,7 @@ fn read_records(
     log: &Arc<Partition>,
     from: Offset,
     park: &Arc<ParkedFetch>,
-) -> Result<Option<Copies>, String> {
+) -> Result<Option<RecordsByOffset>, String> {
     let request = ReadRequest {
         from,
         max_bytes: BATCH_BYTES as u64,

@@ -52,7 +52,7 @@ impl<T> Entry<T> {
 
 /// Why an entry is requested.
 #[derive(Clone, Copy)]
-pub(super) enum Need<'a> {
+pub(super) enum ReadPurpose<'a> {
     /// A reader needs the entry now. The fetch, if any, is woken when the entry or space for it is available.
     Now(Option<&'a Arc<ParkedFetch>>),
     /// A read-ahead, which may use only half of the cache.
@@ -107,23 +107,23 @@ impl<T> Cache<T> {
     }
 
     /// Looks up data downloaded from remote storage. On a cache miss, tries to reserve `bytes` for the download.
-    pub(super) fn get(&mut self, key: Key, bytes: u64, need: Need<'_>, now: Tick) -> Lookup<T> {
+    pub(super) fn get(&mut self, key: Key, bytes: u64, need: ReadPurpose<'_>, now: Tick) -> Lookup<T> {
         let Some(at) = self.entries.iter().position(|entry| entry.key == key) else {
             return self.reserve(key, bytes, need, now);
         };
         let entry = &mut self.entries[at];
         match (&entry.state, need) {
-            (State::Ready(value), Need::Now(_)) => {
+            (State::Ready(value), ReadPurpose::Now(_)) => {
                 (entry.protected_until, entry.is_consumed) = (now + self.read_protection, false);
                 Lookup::Ready(Arc::clone(value))
             }
-            (State::Ready(value), Need::Ahead) => Lookup::Ready(Arc::clone(value)),
-            (_, Need::Ahead) => Lookup::Pending,
-            (State::Downloading, Need::Now(fetch)) => {
+            (State::Ready(value), ReadPurpose::Ahead) => Lookup::Ready(Arc::clone(value)),
+            (_, ReadPurpose::Ahead) => Lookup::Pending,
+            (State::Downloading, ReadPurpose::Now(fetch)) => {
                 entry.waiters.add(fetch);
                 Lookup::Pending
             }
-            (State::Failed(error), Need::Now(_)) => {
+            (State::Failed(error), ReadPurpose::Now(_)) => {
                 let (error, is_recent) = (Arc::clone(error), now < entry.protected_until);
                 self.entries.swap_remove(at);
                 if is_recent { Lookup::Failed(error) } else { self.reserve(key, bytes, need, now) }
@@ -136,10 +136,10 @@ impl<T> Cache<T> {
         bytes.clamp(self.capacity / MAX_ENTRIES, self.capacity)
     }
 
-    fn reserve(&mut self, key: Key, bytes: u64, need: Need<'_>, now: Tick) -> Lookup<T> {
+    fn reserve(&mut self, key: Key, bytes: u64, need: ReadPurpose<'_>, now: Tick) -> Lookup<T> {
         let (limit, grace, fetch) = match need {
-            Need::Now(fetch) => (self.capacity, Duration::ZERO, fetch),
-            Need::Ahead => (self.capacity / 2, STALE_AFTER, None),
+            ReadPurpose::Now(fetch) => (self.capacity, Duration::ZERO, fetch),
+            ReadPurpose::Ahead => (self.capacity / 2, STALE_AFTER, None),
         };
         let (bytes, is_evictable) =
             (self.charge(bytes), |it: &Entry<T>| it.is_consumed || it.is_unprotected_for(grace, now));
@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     const START: Tick = Tick(0);
-    const NOW: Need<'static> = Need::Now(None);
+    const NOW: ReadPurpose<'static> = ReadPurpose::Now(None);
 
     fn key(window: usize) -> Key {
         (Uuid(1), window)
@@ -226,7 +226,7 @@ mod tests {
         cache
     }
 
-    fn reserves(cache: &mut Cache<usize>, window: usize, need: Need<'_>, elapsed: Duration) -> bool {
+    fn reserves(cache: &mut Cache<usize>, window: usize, need: ReadPurpose<'_>, elapsed: Duration) -> bool {
         matches!(cache.get(key(window), 50, need, START + elapsed), Lookup::Reserved)
     }
 
@@ -241,8 +241,8 @@ mod tests {
     #[test]
     fn readers_share_a_download_and_are_woken_by_it() {
         let (mut cache, fetches) = (Cache::new(100), <[Arc<ParkedFetch>; 2]>::default());
-        assert!(reserves(&mut cache, 0, Need::Now(Some(&fetches[0])), Duration::ZERO));
-        assert!(!reserves(&mut cache, 0, Need::Now(Some(&fetches[1])), Duration::ZERO));
+        assert!(reserves(&mut cache, 0, ReadPurpose::Now(Some(&fetches[0])), Duration::ZERO));
+        assert!(!reserves(&mut cache, 0, ReadPurpose::Now(Some(&fetches[1])), Duration::ZERO));
         assert!(!fetches.iter().any(|fetch| is_woken(fetch)));
         cache.finish(key(0), Ok((7, 50)), START);
         assert!(fetches.iter().all(|fetch| is_woken(fetch)));
@@ -263,7 +263,7 @@ mod tests {
     #[test]
     fn a_consumed_entry_wakes_waiting_readers_and_is_evicted_first() {
         let (mut cache, fetch) = (full(), Arc::<ParkedFetch>::default());
-        assert!(!reserves(&mut cache, 2, Need::Now(Some(&fetch)), Duration::ZERO));
+        assert!(!reserves(&mut cache, 2, ReadPurpose::Now(Some(&fetch)), Duration::ZERO));
         cache.consume(key(1));
         assert!(is_woken(&fetch));
         assert!(reserves(&mut cache, 2, NOW, UNREAD_PROTECTION));
@@ -273,8 +273,8 @@ mod tests {
     #[test]
     fn read_ahead_uses_only_half_of_the_cache() {
         let mut cache = Cache::new(100);
-        assert!(reserves(&mut cache, 0, Need::Ahead, Duration::ZERO));
-        assert!(!reserves(&mut cache, 1, Need::Ahead, Duration::ZERO));
+        assert!(reserves(&mut cache, 0, ReadPurpose::Ahead, Duration::ZERO));
+        assert!(!reserves(&mut cache, 1, ReadPurpose::Ahead, Duration::ZERO));
         assert!(reserves(&mut cache, 1, NOW, Duration::ZERO));
     }
 
@@ -293,7 +293,7 @@ mod tests {
         let mut cache = Cache::new(100);
         assert!(reserves(&mut cache, 0, NOW, Duration::ZERO));
         cache.finish(key(0), Err(RemoteError::Outdated), START);
-        assert!(!reserves(&mut cache, 0, Need::Ahead, Duration::ZERO));
+        assert!(!reserves(&mut cache, 0, ReadPurpose::Ahead, Duration::ZERO));
         assert!(matches!(cache.get(key(0), 50, NOW, START), Lookup::Failed(_)));
         assert!(reserves(&mut cache, 0, NOW, Duration::ZERO));
         cache.finish(key(0), Err(RemoteError::Outdated), START);

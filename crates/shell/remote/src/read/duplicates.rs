@@ -7,7 +7,7 @@ use headwater_runtime::sync::lock;
 use headwater_storage::partition::LogView;
 
 use super::Reader;
-use super::cache::Need;
+use super::cache::ReadPurpose;
 use crate::error::RemoteError;
 use crate::replica::Replica;
 
@@ -35,10 +35,11 @@ impl Reader {
         while !search.is_finished() && search.before() > local.offsets.start {
             let last = search.before() + -1;
             let span = remote.span_at(last).ok_or(RemoteError::Gap(last..last + 1))?;
-            let open = self.wait(&|fetch| self.segment(&span.segment, Need::Now(Some(fetch)))).await?;
+            let open = self.wait(&|fetch| self.segment(&span.segment, ReadPurpose::Now(Some(fetch)))).await?;
             // Scan the segment's byte ranges backwards, starting one later: the index may point to the range before the offset's.
             for number in (0..open.index.window_count().min(open.index.window_for(last) + 2)).rev() {
-                let window = self.wait(&|fetch| self.window(&open, number, Need::Now(Some(fetch)))).await?;
+                let window =
+                    self.wait(&|fetch| self.window(&open, number, ReadPurpose::Now(Some(fetch)))).await?;
                 search.scan(&window.0.bytes);
                 lock(&self.windows).consume((span.segment.id, number));
                 if search.is_finished() {

@@ -10,7 +10,7 @@ use headwater_runtime::sync::lock;
 use headwater_storage::partition::{FetchBound, LogView, NotCached, ParkedFetch, PartitionRead, ReadRequest};
 use headwater_tier::{RemoteLog, Span};
 
-use super::cache::Need;
+use super::cache::ReadPurpose;
 use super::file::WindowFile;
 use super::{Extent, Miss, Reader};
 use crate::error::RemoteError;
@@ -24,9 +24,9 @@ const MAX_STREAKS: usize = 256;
 /// The last read of recent readers, and the depth of their read-ahead. The depth doubles with each download that a reader finishes,
 /// so a short read downloads little more than it needs.
 #[derive(Default)]
-pub(super) struct Streaks(VecDeque<(TopicIdPartition, Range<Offset>, usize)>);
+pub(super) struct SequentialReads(VecDeque<(TopicIdPartition, Range<Offset>, usize)>);
 
-impl Streaks {
+impl SequentialReads {
     /// The position of the read that one at `from` continues. A share group may have acquired only a part of it.
     fn continued(&self, partition: TopicIdPartition, from: Offset) -> Option<usize> {
         self.0.iter().position(|(id, last, _)| *id == partition && last.contains(&(from + -1)))
@@ -52,7 +52,7 @@ struct RemoteRead<'a> {
     replica: &'a Replica,
     local: LogView,
     remote: Arc<RemoteLog>,
-    need: Need<'a>,
+    need: ReadPurpose<'a>,
 }
 
 impl Reader {
@@ -94,7 +94,7 @@ impl Reader {
         // Refresh the metadata, which may show that the segment was deleted. That check also reports gaps.
         replica.retention_due.notify_one();
         // Retry with a single window, because the damage may be in a later window of the run.
-        lock(&self.streaks).0.retain(|(id, ..)| *id != replica.partition.id);
+        lock(&self.sequential_reads).0.retain(|(id, ..)| *id != replica.partition.id);
         if !matches!(*error, RemoteError::Gap(_) | RemoteError::Outdated) {
             replica.report_read(&self.context, Some((offset, error)));
         }
@@ -120,13 +120,14 @@ impl<'a> RemoteRead<'a> {
     ) -> Result<Self, Miss> {
         let local = replica.view()?;
         let remote = replica.remote_log(&local, park).ok_or(Miss::Pending)?;
-        Ok(Self { reader, replica, local, remote, need: Need::Now(park) })
+        Ok(Self { reader, replica, local, remote, need: ReadPurpose::Now(park) })
     }
 
     /// The first download of a span's segment that has a batch at or after `from`.
     fn find(&self, span: &Span, from: Offset) -> Result<Option<(Extent, Arc<WindowFile>)>, Miss> {
         let open = self.reader.segment(&span.segment, self.need)?;
-        let is_sequential = lock(&self.reader.streaks).continued(span.segment.partition, from).is_some();
+        let is_sequential =
+            lock(&self.reader.sequential_reads).continued(span.segment.partition, from).is_some();
         for number in open.index.window_for(from)..open.index.window_count() {
             if lock(&open.window_ends)[number].is_some_and(|end| end <= from) {
                 continue;
@@ -166,7 +167,8 @@ impl<'a> RemoteRead<'a> {
             read.aborted = self.aborted(from..end, mode)?;
         }
         let ends_window = end >= window.0.end_offset().min(span.offsets.end);
-        let depth = lock(&self.reader.streaks).advance(span.segment.partition, from..end, ends_window);
+        let depth =
+            lock(&self.reader.sequential_reads).advance(span.segment.partition, from..end, ends_window);
         if ends_window {
             lock(self.reader.cache_of(&extent)).consume((span.segment.id, extent.windows.start));
         }
@@ -191,7 +193,7 @@ impl<'a> RemoteRead<'a> {
             if distance >= 2 * depth || span.offsets.start >= self.local.remote_read_end {
                 break;
             }
-            let Ok(open) = self.reader.segment(&span.segment, Need::Ahead) else {
+            let Ok(open) = self.reader.segment(&span.segment, ReadPurpose::Ahead) else {
                 distance += span.bytes().div_ceil(self.reader.run_bytes).max(1) as usize;
                 continue;
             };
@@ -201,7 +203,7 @@ impl<'a> RemoteRead<'a> {
                 number = extent.windows.end;
                 if distance < depth && extent.is_run {
                     // The read that needs the run reports a failure.
-                    let _ = self.reader.extent(&open, extent, Need::Ahead);
+                    let _ = self.reader.extent(&open, extent, ReadPurpose::Ahead);
                 }
                 distance += 1;
             }

@@ -25,7 +25,7 @@ use headwater_tier::window::{Corruption, WindowIndex};
 use crate::context::Context;
 use crate::error::RemoteError;
 use crate::segments::{get, get_indexes, invalid};
-use cache::{Cache, Lookup, Need};
+use cache::{Cache, Lookup, ReadPurpose};
 use file::WindowFile;
 pub use search::TimeQuery;
 
@@ -101,7 +101,7 @@ pub(crate) struct Reader {
     throttle: Throttle,
     /// Passes downloads through the throttle in order. Otherwise a reader would also wait for the quota of its read-ahead.
     throttle_turn: Permits,
-    streaks: Mutex<fetch::Streaks>,
+    sequential_reads: Mutex<fetch::SequentialReads>,
 }
 
 impl Reader {
@@ -118,7 +118,7 @@ impl Reader {
             index_downloads: Permits::new(CONCURRENT_INDEX_DOWNLOADS),
             throttle: Throttle::default(),
             throttle_turn: Permits::new(1),
-            streaks: Mutex::default(),
+            sequential_reads: Mutex::default(),
         }
     }
 
@@ -129,7 +129,7 @@ impl Reader {
         lock(&self.runs).release_idle(now);
     }
 
-    fn segment(&self, segment: &Arc<RemoteSegment>, need: Need<'_>) -> Result<Arc<OpenSegment>, Miss> {
+    fn segment(&self, segment: &Arc<RemoteSegment>, need: ReadPurpose<'_>) -> Result<Arc<OpenSegment>, Miss> {
         let (runtime, key) = (&self.context.runtime, (segment.id, 0));
         let lookup = lock(&self.segments).get(key, 0, need, runtime.now());
         if matches!(lookup, Lookup::Reserved) {
@@ -142,7 +142,7 @@ impl Reader {
         &self,
         open: &Arc<OpenSegment>,
         number: usize,
-        need: Need<'_>,
+        need: ReadPurpose<'_>,
     ) -> Result<Arc<WindowFile>, Miss> {
         self.extent(open, Extent::window(number), need)
     }
@@ -171,7 +171,7 @@ impl Reader {
         &self,
         open: &Arc<OpenSegment>,
         extent: Extent,
-        need: Need<'_>,
+        need: ReadPurpose<'_>,
     ) -> Result<Arc<WindowFile>, Miss> {
         let (runtime, key, range) =
             (&self.context.runtime, (open.segment.id, extent.windows.start), extent.bytes(&open.index));

@@ -11,7 +11,7 @@ use headwater_storage::partition::{ParkedFetch, TimestampMatch};
 use headwater_tier::layout::ObjectKind;
 use headwater_tier::{RemoteLog, Span};
 
-use super::cache::Need;
+use super::cache::ReadPurpose;
 use super::{Miss, Reader};
 use crate::error::RemoteError;
 use crate::replica::Replica;
@@ -93,11 +93,12 @@ impl Reader {
         from: Offset,
         timestamp: i64,
     ) -> Result<TimestampMatch, Arc<RemoteError>> {
-        let open = self.wait(&|fetch| self.segment(&span.segment, Need::Now(Some(fetch)))).await?;
+        let open = self.wait(&|fetch| self.segment(&span.segment, ReadPurpose::Now(Some(fetch)))).await?;
         for number in open.index.window_for(from).max(open.index.window_for_timestamp(timestamp))
             ..open.index.window_count()
         {
-            let window = self.wait(&|fetch| self.window(&open, number, Need::Now(Some(fetch)))).await?;
+            let window =
+                self.wait(&|fetch| self.window(&open, number, ReadPurpose::Now(Some(fetch)))).await?;
             let offsets = from..span.offsets.end;
             let found =
                 self.context.read_threads.run(move || window.0.find_timestamp(timestamp, &offsets)).await;

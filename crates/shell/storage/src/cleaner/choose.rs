@@ -7,7 +7,7 @@ use headwater_log::compact::{Cleanable, Reset};
 
 use crate::Storage;
 use crate::log_directory::LogDirectory;
-use crate::partition::{CompactionTerms, Partition};
+use crate::partition::{CompactionSettings, Partition};
 
 /// The log and range that were selected for compaction.
 pub(super) struct SelectedLog {
@@ -15,7 +15,7 @@ pub(super) struct SelectedLog {
     pub(super) directory: Arc<LogDirectory>,
     pub(super) range: Cleanable,
     /// The compaction settings at the time when the range was computed.
-    pub(super) terms: CompactionTerms,
+    pub(super) terms: CompactionSettings,
     /// The timestamp that the whole compaction uses as the current time, in milliseconds.
     pub(super) now_ms: i64,
 }
@@ -85,10 +85,10 @@ fn look(
     directory: &Arc<LogDirectory>,
     partitions: Vec<Arc<Partition>>,
     now_ms: i64,
-) -> Vec<(Arc<Partition>, Cleanable, CompactionTerms)> {
+) -> Vec<(Arc<Partition>, Cleanable, CompactionSettings)> {
     let mut found = Vec::new();
     for partition in partitions {
-        let terms = partition.compaction_terms();
+        let terms = partition.compaction_settings();
         let checkpoint = directory.checkpoints.cleaner_offset(&partition.name);
         match partition.cleanable(checkpoint, now_ms) {
             Ok(Some(range)) if range.total_bytes() > 0 => {

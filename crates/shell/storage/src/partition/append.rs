@@ -55,7 +55,7 @@ struct AppendOptions {
 
 /// The parameters of a produce append, other than its records.
 #[derive(Default)]
-pub struct ProduceTerms<'a> {
+pub struct ProduceOptions<'a> {
     /// The verification guard, if the batch's transaction was verified with the coordinator.
     pub verification: Option<Verification>,
     /// For a Produce request with many partitions, collects those whose queued appends still need an I/O thread.
@@ -210,7 +210,7 @@ impl Partition {
         request: &mut [u8],
         acks: Acks,
         version: i16,
-        terms: ProduceTerms<'_>,
+        terms: ProduceOptions<'_>,
     ) -> PendingAppend {
         let settings = self.settings.load();
         let now_ms = runtime.wall_clock_ms();
@@ -223,7 +223,7 @@ impl Partition {
             Ok(mut validated) => {
                 let stamped = validated.header.timestamp_type() == TimestampType::LogAppendTime;
                 let log_append_time_ms = if stamped { now_ms } else { -1 };
-                let ProduceTerms { verification, deferred, waiter } = terms;
+                let ProduceOptions { verification, deferred, waiter } = terms;
                 let options = AppendOptions {
                     acks,
                     bulk: deferred.is_some(),

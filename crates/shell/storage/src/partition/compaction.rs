@@ -6,7 +6,7 @@ use headwater_log::compact::{
 };
 use headwater_log::{AbortedTransaction, LogError, SyncKind};
 
-use super::{CompactionTerms, Partition};
+use super::{CompactionSettings, Partition};
 
 impl Partition {
     /// `min.cleanable.dirty.ratio`, or `None` if the topic is not compacted.
@@ -18,14 +18,14 @@ impl Partition {
 
     /// The current compaction settings.
     #[must_use]
-    pub fn compaction_terms(&self) -> CompactionTerms {
-        self.settings.load().compaction_terms()
+    pub fn compaction_settings(&self) -> CompactionSettings {
+        self.settings.load().compaction_settings()
     }
 
     /// Aborts a compaction if the partition is closed, its compaction settings have changed, or damage was found.
-    fn check_terms(&self, terms: &CompactionTerms) -> Result<(), LogError> {
+    fn check_terms(&self, terms: &CompactionSettings) -> Result<(), LogError> {
         let is_open = self.state().check_open(self).is_ok();
-        if is_open && self.damage().is_empty() && self.compaction_terms() == *terms {
+        if is_open && self.damage().is_empty() && self.compaction_settings() == *terms {
             Ok(())
         } else {
             Err(LogError::Replaced(self.name.to_string()))
@@ -74,7 +74,7 @@ impl Partition {
     pub fn compaction(
         &self,
         range: Cleanable,
-        terms: &CompactionTerms,
+        terms: &CompactionSettings,
         limits: CompactionLimits,
         now_ms: i64,
     ) -> Result<Compaction, LogError> {
@@ -92,7 +92,7 @@ impl Partition {
     pub fn compact(
         &self,
         compaction: &mut Compaction,
-        terms: &CompactionTerms,
+        terms: &CompactionSettings,
         bytes: u64,
         old: &mut Vec<String>,
     ) -> Result<Step, LogError> {
@@ -160,7 +160,7 @@ mod tests {
 
     /// Builds a synced log of many small segments whose records all have the same key, and an unfinished compaction that has replaced
     /// some of the segments.
-    fn half_compacted(sim: &Sim) -> (Arc<LogDirectory>, Arc<Partition>, CompactionTerms, Compaction) {
+    fn half_compacted(sim: &Sim) -> (Arc<LogDirectory>, Arc<Partition>, CompactionSettings, Compaction) {
         let node = sim.add_node("node", 1);
         let runtime = sim.start(node, |_| async {});
         let (directory, settings) = (directory(&runtime, "d"), settings(&COMPACTED));
@@ -178,7 +178,7 @@ mod tests {
         let name = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
         let id = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
         let partition = Partition::new(name, id, Arc::clone(&directory), log, settings);
-        let terms = partition.compaction_terms();
+        let terms = partition.compaction_settings();
         let range = partition.cleanable(None, 1).expect("a look").expect("segments");
         let mut compaction = partition.compaction(range, &terms, LIMITS, 1).expect("begun");
         let mut old = Vec::new();

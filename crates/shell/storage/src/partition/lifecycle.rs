@@ -14,7 +14,7 @@ impl Partition {
     /// Applies new settings. Returns true if they abort any running compaction, which makes no more changes once the caller has
     /// acquired [`Partition::reshaping`].
     pub fn configure(&self, settings: PartitionSettings) -> bool {
-        let terms = settings.compaction_terms();
+        let terms = settings.compaction_settings();
         let mut state = self.state();
         state.log.set_config(settings.log_config());
         if let Some(leading) = &mut state.leading {
@@ -22,7 +22,7 @@ impl Partition {
         }
         // Replace the settings under the partition's lock, so that a concurrent switch to a future replica does not configure the new log
         // with stale settings.
-        self.settings.swap(Arc::new(settings)).compaction_terms() != terms
+        self.settings.swap(Arc::new(settings)).compaction_settings() != terms
     }
 
     /// The settings of the partition's log.

@@ -45,7 +45,7 @@ use crate::committer::SyncState;
 use crate::log_directory::LogDirectory;
 
 pub use crate::checkpoints::Stopped;
-pub use append::{Acks, AppendResult, Appended, DeferredAppends, PendingAppend, ProduceTerms, Refused};
+pub use append::{Acks, AppendResult, Appended, DeferredAppends, PendingAppend, ProduceOptions, Refused};
 pub use counts::{Counts, PartitionStats};
 pub use follower::{FollowError, FollowerPosition, Following, LeaderOffsets};
 pub use handover::{HandoverOutcome, Impairment};
@@ -56,7 +56,7 @@ pub use read::{FetchBound, NotCached, Offsets, PartitionRead, ReadRequest, Times
 pub use refetch::{Purpose, Refetch};
 pub use retention::Retired;
 pub use role::Role;
-pub use settings::{CompactionTerms, PartitionSettings};
+pub use settings::{CompactionSettings, PartitionSettings};
 pub use tiered::LogView;
 pub use transactions::{TransactionalBatch, Verification};
 pub use waiters::{Committed, ParkedFetch, Waiter, Wakes};

@@ -30,7 +30,7 @@ pub struct PartitionSettings {
 
 /// The settings that must not change during a compaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CompactionTerms {
+pub struct CompactionSettings {
     compacted: bool,
     min_lag_ms: i64,
     delete_retention_ms: i64,
@@ -41,9 +41,9 @@ pub struct CompactionTerms {
 impl PartitionSettings {
     /// The settings for a new compaction.
     #[must_use]
-    pub fn compaction_terms(&self) -> CompactionTerms {
+    pub fn compaction_settings(&self) -> CompactionSettings {
         let topic = &self.topic;
-        CompactionTerms {
+        CompactionSettings {
             compacted: topic.cleanup_compact,
             min_lag_ms: topic.min_compaction_lag_ms,
             delete_retention_ms: topic.delete_retention_ms,

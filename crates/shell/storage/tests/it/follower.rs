@@ -12,7 +12,7 @@ use headwater_metadata::Partition as Registration;
 use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchBuilder, BatchOptions};
 use headwater_storage::partition::{
-    Acks, FollowError, FollowerPosition, Following, Impairment, LeaderOffsets, Partition, ProduceTerms,
+    Acks, FollowError, FollowerPosition, Following, Impairment, LeaderOffsets, Partition, ProduceOptions,
     Purpose, ReadRequest, TransactionalBatch, sample,
 };
 
@@ -241,7 +241,7 @@ fn a_replicated_batch_invalidates_a_pending_verification() {
         sample::lead(&one.partition, 3);
         let verification = verify(&batch(1));
         assert_ne!(verification, old);
-        let terms = ProduceTerms { verification, ..ProduceTerms::default() };
+        let terms = ProduceOptions { verification, ..ProduceOptions::default() };
         one.partition
             .append(&one.runtime, &mut batch(1), Acks::Leader, 9, terms)
             .made()
@@ -269,7 +269,7 @@ fn a_late_batch_does_not_bar_the_next_transaction() {
             let mut batch = builder.build();
             let verification =
                 one.partition.start_verification(TransactionalBatch::of(&batch).unwrap(), false);
-            let terms = ProduceTerms { verification, ..ProduceTerms::default() };
+            let terms = ProduceOptions { verification, ..ProduceOptions::default() };
             let append = one.partition.append(&one.runtime, &mut batch, Acks::Leader, 9, terms);
             append.made().await.map(drop).map_err(|refused| refused.code)
         };
@@ -302,7 +302,7 @@ fn under_transaction_version_2_a_producer_without_state_starts_at_sequence_0() {
             let mut batch = builder.build();
             let verification =
                 one.partition.start_verification(TransactionalBatch::of(&batch).unwrap(), true);
-            let terms = ProduceTerms { verification, ..ProduceTerms::default() };
+            let terms = ProduceOptions { verification, ..ProduceOptions::default() };
             let append = one.partition.append(&one.runtime, &mut batch, Acks::Leader, 12, terms);
             append.made().await.map(drop).map_err(|refused| refused.code)
         };

@@ -25,7 +25,7 @@ use headwater_storage::Storage;
 use headwater_storage::data::DataDirectories;
 use headwater_storage::log_directory::{LogDirectory, Threads};
 use headwater_storage::partition::{
-    Acks, FetchBound, Partition, PartitionRead, PendingAppend, ProduceTerms, ReadRequest, sample,
+    Acks, FetchBound, Partition, PartitionRead, PendingAppend, ProduceOptions, ReadRequest, sample,
 };
 use headwater_storage::replicas::Replicas;
 
@@ -40,7 +40,7 @@ pub fn batch(key: &str, value: &str) -> Vec<u8> {
 }
 
 pub fn append(runtime: &Runtime, partition: &Arc<Partition>, acks: Acks) -> PendingAppend {
-    partition.append(runtime, &mut batch("key", "value"), acks, PRODUCE, ProduceTerms::default())
+    partition.append(runtime, &mut batch("key", "value"), acks, PRODUCE, ProduceOptions::default())
 }
 
 pub fn fetch(from: i64) -> ReadRequest {
@@ -233,7 +233,7 @@ impl Node {
             &mut batch(key, value),
             Acks::All,
             PRODUCE,
-            ProduceTerms::default(),
+            ProduceOptions::default(),
         );
         let deadline = self.runtime.now() + Duration::from_secs(60);
         let appended = append.committed(&self.runtime, deadline).await;

@@ -24,7 +24,7 @@ use headwater_records::{BatchBuilder, BatchOptions, Compression};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::{Notify, lock, mpsc};
 use headwater_storage::partition::table::PartitionTable;
-use headwater_storage::partition::{Acks, Partition, ProduceTerms};
+use headwater_storage::partition::{Acks, Partition, ProduceOptions};
 
 use super::load::{LoadError, Replay, load};
 use super::place::{former_place, partner, place};
@@ -204,7 +204,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
                 &mut builder.build(),
                 Acks::None,
                 APPEND_VERSION,
-                ProduceTerms::default(),
+                ProduceOptions::default(),
             );
             append.made().await.map_err(|refused| refused.code)?;
         }
