@@ -11,8 +11,9 @@ const PACK_RELOCATIONS: &str = "-Wl,-z,pack-relative-relocs";
 /// The linker flag that merges functions with identical machine code, which many generic functions have. A backtrace then shows the same
 /// name for all merged functions.
 const FOLD_IDENTICAL_CODE: &str = "-Wl,--icf=all";
-/// Also folds read-only data, such as vtables, panic locations and exception tables, and then the functions that differed only in their
-/// copies. A constant whose address has a meaning must stay unique: mimalloc has two equal ones, and one of them means "out of memory".
+/// The linker flags that also merge identical read-only data, such as vtables, panic locations and exception tables. Functions that
+/// differed only in which copy they used are then merged too. Constants that are compared by address must not be merged: mimalloc has two
+/// equal ones, and one of them means "out of memory".
 const FOLD_IDENTICAL_DATA: &str =
     "-Wl,--ignore-data-address-equality,--keep-unique=_mi_theap_empty,--keep-unique=_mi_theap_empty_wrong";
 
@@ -29,7 +30,8 @@ fn main() {
     }
 }
 
-/// Whether an empty program links with the argument and the user's linker settings, and then runs.
+/// Tests whether the linker argument `argument` works, by linking an empty program with it and the user's linker settings, and running
+/// that program.
 fn probe_runs(argument: &str) -> Option<bool> {
     let program = PathBuf::from(var_os("OUT_DIR")?).join("probe");
     let source = program.with_extension("rs");

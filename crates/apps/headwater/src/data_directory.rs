@@ -7,15 +7,16 @@ use crate::failure::Failure;
 /// The maximum number of nodes of `start --cluster`.
 pub const MOST_NODES: u16 = 9;
 
-/// The log of a node in the background, in its data directory.
+/// The file in the data directory that receives the log output of a node running in the background.
 pub const LOG_FILE: &str = "headwater.log";
 /// The previous log file, after a rotation.
 pub const OLD_LOG_FILE: &str = "headwater.log.old";
-/// The client configuration for Java and Headwater, that for librdkafka, and the CA certificate that both trust.
+/// The names of the files that clients need: the configuration for Java and Headwater clients, the configuration for librdkafka, and the
+/// CA certificate.
 pub const CLIENT_FILE: &str = "client.properties";
 pub const LIBRDKAFKA_FILE: &str = "librdkafka.conf";
 pub const AUTHORITY_FILE: &str = "authority.pem";
-/// The token with which metrics scrapers authenticate.
+/// The name of the file that holds the token with which metrics scrapers authenticate.
 pub const METRICS_TOKEN_FILE: &str = "metrics.token";
 
 /// The given directory, or the default under the user's XDG data directory.
@@ -30,7 +31,8 @@ pub fn choose(given: Option<&Path>) -> Result<PathBuf, Failure> {
     })
 }
 
-/// Like [`choose`], for `start --cluster`, whose default is separate from a single node's data.
+/// Chooses the data directory for `start --cluster`, like [`choose`]. The default is `headwater-cluster`, so that it is separate from a
+/// single node's data.
 pub fn of_cluster(given: Option<&Path>) -> Result<PathBuf, Failure> {
     choose(given)
         .map(|folder| if given.is_some() { folder } else { folder.with_file_name("headwater-cluster") })

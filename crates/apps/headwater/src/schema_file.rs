@@ -59,7 +59,7 @@ pub fn read_text(file: &Path) -> Result<String, Failure> {
     read_text_within(file, "a schema", MAX_SCHEMA_BYTES)
 }
 
-/// As [`read_text`], for a file that is not a schema.
+/// Reads a text file like [`read_text`], with `max_bytes` as the size limit instead of the limit for schemas.
 pub fn read_text_within(file: &Path, what: &str, max_bytes: usize) -> Result<String, Failure> {
     let failed = |error: &dyn std::fmt::Display| Failure::about(file.display(), error);
     let mut bytes = Vec::new();
@@ -86,7 +86,8 @@ fn extension(file: &Path) -> String {
     file.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase()
 }
 
-/// Both Avro and JSON Schema are saved as `.json`. A text that is valid in both, such as `{"type":"string"}`, is JSON Schema.
+/// Detects a schema's format from its file extension and content, because both Avro and JSON Schema files can end in `.json`. Content
+/// that is valid in both formats, such as `{"type":"string"}`, is treated as JSON Schema.
 fn format_of(file: &Path, text: &str) -> SchemaType {
     let compact: String = text.split_whitespace().collect();
     let has = |pieces: &[&str]| pieces.iter().any(|piece| compact.contains(piece));

@@ -16,7 +16,7 @@ use headwater_raft::{Endpoint, METADATA_DIR, ReplicaKey, VoterNode, VoterSet};
 const CLUSTER_ID: &str = "aGVhZHdhdGVyLXRlc3Qtcw";
 const DIRECTORY_ID: Uuid = Uuid::from_random(0x5851_F42D_4C95_7F2D, 0x1405_7B7E_F767_814F);
 
-/// Writes what `storage format --standalone` would.
+/// Formats the test broker's metadata log directory, as `storage format --standalone` does.
 pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
     let listener = config.listeners.advertised_controller.first();
     let listener = listener.ok_or_else(|| io::Error::other("there is no controller's listener"))?;

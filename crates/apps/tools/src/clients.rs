@@ -10,7 +10,7 @@ use headwater_client::share::ShareConsumerConfig;
 use crate::cluster::config_exception;
 use crate::console::Thrown;
 
-/// The configuration of a consumer (`KafkaConsumer`).
+/// Parses and validates consumer properties, reporting errors as Java's `KafkaConsumer` does.
 pub fn consumer_config(properties: &Properties) -> Result<ConsumerConfig, Thrown> {
     Loaded::parse(Role::Consumer, properties)?;
     check_servers(properties)?;

@@ -128,7 +128,7 @@ pub fn admin(runtime: &Runtime, mut config: ClientConfig) -> Admin {
     Admin::new(runtime, config)
 }
 
-/// The configuration that `--command-config` and `--bootstrap-server` give.
+/// Builds the client properties from the `--command-config` file and `--bootstrap-server`.
 pub fn properties_of(options: &OptionSet<'_>) -> Result<Properties, Stop> {
     let file = options.value("command-config")?;
     Ok(client_properties(file.as_deref(), options.value("bootstrap-server")?.as_deref())?)
@@ -166,7 +166,7 @@ impl From<Error> for Thrown {
             // lookup.
             Some(ErrorReason::CallTimedOut(call)) if call == "deleteRecords" => "deleteRecords(api=METADATA)",
             Some(ErrorReason::CallTimedOut(call)) if call == "listOffsets" => "listOffsets(api=METADATA)",
-            // Kafka's client finds the group coordinator in a separate call, and uses different call names.
+            // For group operations, name FIND_COORDINATOR in the timeout message, because the Java client times out in that lookup.
             Some(ErrorReason::NoNodeForCall(call)) if call == "describeConsumerGroups" => {
                 "describeConsumerGroups(api=FIND_COORDINATOR)"
             }
@@ -192,7 +192,7 @@ impl Thrown {
     }
 }
 
-/// The class of Kafka's exception for a failure.
+/// Returns the name of the Java exception class that Kafka's client would throw for this error.
 pub fn exception_class(error: &Error) -> String {
     let name = match error.kind() {
         ErrorKind::Api(code) => return code_class(code),

@@ -12,7 +12,7 @@ pub const COMMIT: &str = "1156b2752aaa28ea";
 
 /// `--help` of every tool.
 pub const HELP: Row = flag(&["help"], "Print usage information.").for_help();
-/// `--version` of every tool.
+/// The `--version` option, which every tool accepts.
 pub const DISPLAY_VERSION: Row = flag(&["version"], "Display Kafka version.").for_help();
 
 /// Prints a usage error and the help page to standard error.

@@ -13,7 +13,7 @@ use headwater_client::{CONNECTED, NOT_CONNECTED};
 use tracing::field::{Field, Visit};
 use tracing::{Event, Metadata, Subscriber, span};
 
-/// The delay from a tool's start to the first warning.
+/// How long after its start a tool waits before it first warns about an unreachable broker.
 const PATIENCE: Duration = Duration::from_secs(1);
 /// The minimum interval between warnings.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -75,7 +75,7 @@ impl Subscriber for ConnectionLog {
     fn exit(&self, _: &span::Id) {}
 }
 
-/// The message field of an event.
+/// Collects the `message` field of a `tracing` log event.
 #[derive(Default)]
 struct Message(String);
 

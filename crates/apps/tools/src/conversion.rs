@@ -1,4 +1,5 @@
-//! A conversion of keys and values for the console producer and consumer, which takes the place of a Java class.
+//! Pluggable encoders and decoders of keys and values for the console producer and consumer. They replace the Java classes that Kafka's
+//! tools load for this purpose.
 
 use std::fmt::Debug;
 

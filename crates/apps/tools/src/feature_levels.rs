@@ -38,9 +38,9 @@ fn levels<'a>(features: impl Iterator<Item = (&'a str, i16)>) -> Json {
     Json::Object(features.map(|(name, level)| (name.to_owned(), Json::Number(i64::from(level)))).collect())
 }
 
-/// A tool's own parser and error message for `feature=level`.
+/// The handling of `feature=level` arguments that differs between tools: the parser, and the error message for an unknown level.
 pub struct Words {
-    /// Reads a feature and its level.
+    /// The function that parses a command-line argument into a feature name and a level.
     pub read: fn(&str) -> Result<(&str, i16), String>,
     /// The error message for an unknown level.
     pub no_level: fn(&str, i16) -> String,

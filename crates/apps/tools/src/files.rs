@@ -40,7 +40,7 @@ pub fn parse_properties(bytes: &[u8]) -> Result<Properties, Unreadable> {
     Ok(entries)
 }
 
-/// Ranks a formatted directory above an unformatted one, and that above a missing one.
+/// Scores a candidate log directory path: 2 if it is formatted (has `meta.properties`), 1 if it only exists, and 0 if it is missing.
 fn rank(folder: &str) -> u8 {
     let folder = Path::new(folder.trim_ascii());
     u8::from(folder.is_dir()) + u8::from(folder.join("meta.properties").is_file())

@@ -6,7 +6,7 @@ use crate::json::Json;
 /// How many characters of unexpected text a message quotes.
 const EXCERPT: usize = 40;
 
-/// The object in a file. Text after it is ignored, as in Kafka's tools, unless it contains a second object.
+/// Parses the JSON object in an input file's text. Trailing text is ignored, as in Kafka's tools, unless it contains a second object.
 ///
 /// On a JSON syntax error, returns the calling tool's exception `invalid`, with the line, column and reason attached as its cause.
 pub(crate) fn read(text: &str, invalid: Thrown) -> Result<Json, Thrown> {

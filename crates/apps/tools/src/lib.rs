@@ -1,4 +1,4 @@
-//! Kafka's command-line tools by their names, with their options, their standard output and their exit codes, byte for byte.
+//! Reimplements Kafka's command-line tools with the same names, options and exit codes, and byte-identical standard output.
 //!
 //! - One file or directory per tool, one row per tool in [`TOOLS`], from which dispatch, links, help and tests derive.
 //! - `jopt` and `argparse` are the two option libraries of Kafka's tools; `java` reproduces Java behaviour that the tools expose.

@@ -109,7 +109,7 @@ fn asked(options: &OptionSet<'_>) -> Result<Vec<i32>, Stop> {
     Ok(hash_order(asked, |id| *id))
 }
 
-/// A row per partition, under a line per directory.
+/// Formats the results as a table with a heading for each log directory and a row for each of its partitions.
 fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Table {
     let mut table = Table::new(&["PARTITION", "SIZE", "LAG", "REPLICA"]);
     for (broker, directories) in answers {
@@ -139,7 +139,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
     table
 }
 
-/// An object with its members in Java's `HashMap` order.
+/// Builds a JSON object whose members are in the iteration order of Java's `HashMap`.
 fn hashed<const N: usize>(members: [(&str, Json); N]) -> Json {
     let members: Vec<(String, Json)> =
         members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();

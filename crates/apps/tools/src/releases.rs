@@ -32,7 +32,7 @@ const fn since(since: i16) -> Level {
     Level { since, needs: &[] }
 }
 
-/// The features, in Kafka's order.
+/// The cluster features, such as `kraft.version`, with their levels, in the order in which Kafka lists them.
 pub const FEATURES: &[Feature] = &[
     Feature { name: "kraft.version", levels: &[since(7), since(21)] },
     Feature { name: "transaction.version", levels: &[since(7), since(24), since(24)] },
@@ -46,7 +46,7 @@ pub const FEATURES: &[Feature] = &[
 ];
 
 impl Feature {
-    /// The level that a new cluster of a release gets.
+    /// Returns this feature's default level for a new cluster that is formatted with `metadata_version`.
     pub fn default_level(&self, metadata_version: i16) -> i16 {
         let known = self.levels.iter().rposition(|level| level.since <= metadata_version);
         known.and_then(|index| i16::try_from(index).ok()).unwrap_or_default()

@@ -115,7 +115,7 @@ const GAP: char = '\u{e000}';
 const RULE: char = '\u{e001}';
 /// The distance between two columns: one space of padding plus the gap.
 const GAP_WIDTH: usize = 2;
-/// The marker for the start of a row. It and the colour markers have zero width.
+/// An invisible character that marks the start of a table row in the output text. Like the colour markers, it has zero width.
 const ROW: char = '\u{2060}';
 const GOOD: char = '\u{2061}';
 const WARN: char = '\u{2062}';
@@ -214,7 +214,7 @@ impl Table {
         text
     }
 
-    /// The lines of the header, and those of the rows.
+    /// Renders the table for the terminal. Returns the header lines and the row lines separately.
     fn laid_out(&self, screen: Screen) -> (Vec<String>, Vec<String>) {
         let line = ContentLineStyle::none().junction(GAP);
         let style = TableStyle::new()
@@ -273,7 +273,7 @@ impl Table {
     }
 }
 
-/// Colours a body line and removes the layout markers.
+/// Converts the colour markers in a table row to ANSI escape codes, and removes its layout markers.
 fn painted(line: &str, screen: Screen) -> String {
     let line = line.replace(ROW, "");
     let cells: Vec<String> = line

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use headwater_runtime::{Runtime, Tick};
 
-/// Shorter sleeps are accumulated until they reach this duration.
+/// The minimum time that the throttle sleeps. Shorter delays are accumulated until they reach it.
 const MIN_SLEEP: Duration = Duration::from_millis(2);
 /// How long a tool sleeps if its target throughput is 0: effectively forever.
 const FOREVER: Duration = Duration::from_secs(365 * 24 * 3600);

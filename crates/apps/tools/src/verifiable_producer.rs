@@ -92,7 +92,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     }))
 }
 
-/// The producer's configuration, or a usage error.
+/// Builds the producer's properties from the command-line options. An error is a usage message.
 fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String, String>, String> {
     let serializer = "org.apache.kafka.common.serialization.StringSerializer";
     let acks = values.text("acks").unwrap_or_default();

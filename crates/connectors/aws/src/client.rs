@@ -80,7 +80,8 @@ impl Aws {
         &self.endpoint
     }
 
-    /// A builder with the region, the credentials and the HTTP client. Classify its store's errors with [`connect_error`].
+    /// Creates an S3 object store builder with this region, credentials and HTTP client. Use [`connect_error`] to classify the resulting
+    /// store's errors.
     pub fn s3_builder(&self) -> AmazonS3Builder {
         AmazonS3Builder::new()
             .with_region(&self.region)

@@ -73,8 +73,8 @@ impl Environment {
     }
 }
 
-/// The properties of the selected sections, with names in lower case. Lines that are indented below a property belong to it, and are
-/// skipped.
+/// Parses the properties in the selected sections of an AWS config file, and lowercases their names. Nested properties, which are
+/// indented below another, are skipped.
 fn section(text: &str, is_selected: impl Fn(&str) -> bool) -> Option<Properties> {
     let (mut properties, mut is_inside, mut last_indent) = (None, false, usize::MAX);
     for line in text.trim_start_matches('\u{feff}').lines() {

@@ -28,7 +28,7 @@ const SERVICE: Service = Service {
 };
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 
-/// Signs a token for each authentication.
+/// Generates signed Amazon MSK IAM tokens, a new one for each authentication.
 #[derive(Clone)]
 pub struct MskSigner {
     region: String,
@@ -64,7 +64,7 @@ impl MskSigner {
         Ok(Self { region, credentials })
     }
 
-    /// A token that is valid for 15 minutes.
+    /// Generates an Amazon MSK IAM authentication token, which is valid for 15 minutes.
     pub async fn token(&self) -> Result<String> {
         let credential = self
             .credentials
@@ -76,7 +76,8 @@ impl MskSigner {
     }
 }
 
-/// The setting of [`AwsConfig`] for a JAAS option; `None` if the option does not affect the identity.
+/// Returns the name of the [`AwsConfig`] setting that corresponds to a JAAS option; `None` if the option does not affect the AWS
+/// identity.
 fn setting_of(option: &str) -> Result<Option<&'static str>> {
     Ok(Some(match option {
         "awsRegion" => SERVICE.region_setting,

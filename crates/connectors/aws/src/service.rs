@@ -1,4 +1,4 @@
-//! The settings that every AWS connector has, under that connector's names.
+//! The settings common to all AWS connectors. Each connector supplies its own names for them.
 
 use std::time::Duration;
 
@@ -10,7 +10,8 @@ use crate::credentials::role::{self, RoleConfig};
 use crate::credentials::{self, KEY_ID, SECRET_KEY, SESSION_TOKEN};
 use crate::environment::Environment;
 
-/// The default chain in both versions of AWS's Java SDK, and Confluent's provider of roles.
+/// The supported credentials provider classes: the default chain of both versions of the AWS Java SDK, and Confluent's assume-role
+/// provider.
 const PROVIDERS: &[&str] = &[
     "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider",
     "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
@@ -19,15 +20,15 @@ const PROVIDERS: &[&str] = &[
 
 /// An AWS service, and the names of a connector's settings for it.
 pub struct Service {
-    /// The name in signatures and host names, such as `s3`.
+    /// The AWS service's name as used in request signatures and endpoint host names, such as `s3`.
     pub name: &'static str,
     pub region_setting: &'static str,
-    /// Without one, the region comes from the worker's environment.
+    /// The default AWS region. If there is none, the region comes from the worker's environment.
     pub default_region: Option<&'static str>,
     pub endpoint_setting: &'static str,
     /// The name of the credentials provider setting, without `.class`.
     pub provider_prefix: &'static str,
-    /// Before `.url`, `.user` and `.password`.
+    /// The prefix of the connector's proxy settings, whose names end in `.url`, `.user` and `.password`.
     pub proxy_prefix: &'static str,
 }
 
@@ -47,7 +48,7 @@ settings! {
         secret_key: Option<Secret> = password(SECRET_KEY);
         /// The token of a temporary access key.
         session_token: Option<Secret> = password(SESSION_TOKEN).low();
-        /// The default chain, or the provider that assumes a role.
+        /// The AWS credentials provider class: either the default provider chain or the provider that assumes an IAM role.
         provider: String = class(format!("{}.class", service.provider_prefix))
             .default(PROVIDERS[0])
             .one_of(PROVIDERS)
@@ -66,9 +67,9 @@ settings! {
         url: Option<String> = string("url").checked_by(check_url).low();
         /// The user for the proxy's basic authentication.
         user: Option<String> = string("user").low();
-        /// Another name of the proxy's user.
+        /// The user for the proxy's basic authentication. This is an alternative name for the proxy's user setting.
         username: Option<String> = string("username").low();
-        /// That user's password.
+        /// The password for the proxy's basic authentication.
         password: Secret = password("password").low();
     }
 }
@@ -116,7 +117,7 @@ pub(crate) fn endpoint(url: Option<&str>, service: &str, region: &str) -> Result
     Ok(url.as_str().trim_end_matches('/').to_owned())
 }
 
-/// A region becomes part of a host name.
+/// Checks that an AWS region name has only letters, digits, `-` and `_`, because it becomes part of a host name.
 fn check_region(region: &str) -> Result<(), String> {
     let is_valid = region.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     if is_valid { Ok(()) } else { Err("Not the name of a region".to_owned()) }

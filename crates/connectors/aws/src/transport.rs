@@ -10,7 +10,7 @@ use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
 };
 
-/// Errors with a 4xx status that another attempt, or renewed credentials, can overcome.
+/// The AWS error codes that are retriable despite their 4xx status, because a retry or renewed credentials may succeed.
 const TRANSIENT_CODES: [&str; 7] = [
     // `ClientDisconnected` is retriable, because MinIO returns it, with status 499, even when MinIO itself has cancelled the request.
     "ClientDisconnected",
@@ -63,7 +63,7 @@ impl HttpService for Transport {
 #[error("{0}")]
 pub struct ErrorCode(pub String);
 
-/// The error of a response with an XML body.
+/// Converts an AWS error response with an XML body to a connector error.
 pub fn refusal(status: StatusCode, document: &str, hint: &str) -> ConnectError {
     let code = element(document, "Code");
     let first_line = element(document, "Message").lines().next().unwrap_or_default();

@@ -33,9 +33,9 @@ impl FromSetting for TopicPrefix {
 /// The operations that get no events.
 #[derive(Clone, Default)]
 pub struct SkippedOperations {
-    /// The codes that these operations have in an event's field `op`.
+    /// The codes of the skipped operations, as they appear in the op field of a change event.
     pub(crate) codes: String,
-    /// Whether the user has chosen them.
+    /// Whether the user configured the skipped operations explicitly.
     pub is_set: bool,
 }
 
@@ -50,7 +50,7 @@ impl FromSetting for SkippedOperations {
     }
 }
 
-/// A pattern for each column of `message.key.columns`, in its order.
+/// The parsed `message.key.columns` setting: one `TABLE.COLUMN` pattern for each listed column, in the listed order.
 #[derive(Clone, Default)]
 pub struct KeyColumns(pub(crate) Vec<Patterns>);
 
@@ -95,7 +95,8 @@ settings! {
 }
 
 settings! {
-    /// `namespace` is `SCHEMA` or `DATABASE`.
+    /// The include and exclude lists for captured tables and columns. `namespace` is the word that qualifies a table name in their
+    /// documentation: `SCHEMA` or `DATABASE`.
     pub struct TableLists(namespace: &str) {
         included_tables: Named<Patterns> = list("table.include.list").high()
             .doc(format!("Regular expressions for the {namespace}.TABLE names to capture."));
@@ -109,19 +110,21 @@ settings! {
 }
 
 settings! {
-    /// `namespace` is `SCHEMA` or `DATABASE`.
+    /// The snapshot settings of a change data capture connector. `namespace` is the term for what qualifies a table name: `SCHEMA` or
+    /// `DATABASE`.
     pub struct SnapshotConfig(namespace: &str) {
         /// Regular expressions for the captured tables that the snapshot reads.
         tables: Patterns = list("snapshot.include.collection.list");
         overridden_tables: Named<Vec<String>> = list("snapshot.select.statement.overrides").low()
             .doc(format!("The {namespace}.TABLE names that have a query of their own."));
-        /// The snapshot's query for one table.
+        /// A SELECT statement that replaces the default snapshot query for one table.
         overrides: Properties = string("snapshot.select.statement.overrides.*").low();
     }
 }
 
 impl SnapshotConfig {
-    /// The queries that replace the snapshot's own, by table.
+    /// Returns the custom queries that the user configured for the snapshot, by table name. Each replaces the default query for its
+    /// table.
     pub fn queries(&self) -> Result<BTreeMap<String, String>, ConfigProblem> {
         let tables = &self.overridden_tables;
         let query = |table: &String| match self.overrides.get(table).map(|query| query.trim()) {
@@ -133,14 +136,15 @@ impl SnapshotConfig {
 }
 
 settings! {
-    /// `namespace` is `SCHEMA` or `DATABASE`.
+    /// The settings for incremental snapshots. `namespace` is the word that qualifies a table name in their documentation: `SCHEMA` or
+    /// `DATABASE`.
     #[derive(Clone, Default)]
     pub struct IncrementalConfig(namespace: &str) {
         signal_tables: Vec<String> = list("signal.data.collection")
             .doc(format!("The {namespace}.TABLE whose inserted rows start and stop incremental snapshots."));
-        /// Where signals come from.
+        /// The channels from which the connector reads signals, such as requests for an incremental snapshot.
         channels: Vec<SignalChannel> = list("signal.enabled.channels").default("source").low();
-        /// The rows that an incremental snapshot reads at once.
+        /// The maximum number of rows that an incremental snapshot reads in one chunk.
         chunk_rows: usize = int("incremental.snapshot.chunk.size").default(1024).at_least(1).low();
     }
 }
@@ -149,9 +153,11 @@ settings! {
     #[derive(Clone, Default)]
     pub struct KafkaSignalConfig {
         .group("Signals");
-        /// The topic of the channel kafka. The default is the topic prefix with -signal.
+        /// The Kafka topic from which signals are read if the kafka signal channel is enabled. The default is the topic prefix followed
+        /// by -signal.
         topic: Option<String> = string("signal.kafka.topic").low();
-        /// The group at whose offsets a connector starts if it has not read a signal yet.
+        /// The consumer group whose committed offsets determine where the connector starts reading the signal topic, if it has not read a
+        /// signal yet.
         group: String = string("signal.kafka.groupId").default("kafka-signal").low();
         /// Whether signals from Kafka may have SQL conditions, which run as the database user.
         allows_sql: Named<bool> = boolean("headwater.signal.kafka.conditions").default(false).low();
@@ -167,7 +173,8 @@ settings! {
         has_tombstones: bool = boolean("tombstones.on.delete").default(true);
         /// Whether BEGIN and END events are written, and events name their transaction.
         has_transaction_metadata: bool = boolean("provide.transaction.metadata").default(false);
-        /// Other keys than the primary key, as TABLE_REGEX:COLUMN,COLUMN;…
+        /// The columns to use as the record key instead of a table's primary key, in the form TABLE_REGEX:COLUMN,COLUMN. Entries are
+        /// separated by semicolons.
         key_columns: KeyColumns = string("message.key.columns");
         /// How schema names are made valid for Avro.
         schema_names: Adjustment = string("schema.name.adjustment.mode").default("none");
@@ -188,7 +195,8 @@ settings! {
     }
 }
 
-/// `source_maker` is the default class of `sourceinfo.struct.maker`.
+/// Defines the Debezium settings that are unsupported, and are rejected unless left at their defaults. `source_maker` is the default
+/// class for `sourceinfo.struct.maker`.
 pub fn refused(source_maker: &str) -> ConfigDef {
     const JAVA: &str = "it names a Java class.";
     ConfigDef::new()

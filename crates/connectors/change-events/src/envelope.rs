@@ -64,7 +64,7 @@ impl Change {
 /// The key and the value of a row.
 pub type KeyedRow = (SchemaAndValue, Value);
 
-/// The fields with which the block `source` of every connector begins.
+/// Starts the schema of a change event's `source` block with the fields that all connectors have in common.
 pub fn source_schema(connector: &str) -> SchemaBuilder {
     let snapshot = SchemaBuilder::new(Text).name("io.debezium.data.Enum").version(1);
     let snapshot =
@@ -117,7 +117,8 @@ pub fn transaction_block_schema() -> Schema {
     TRANSACTION_BLOCK.clone()
 }
 
-/// The block `transaction` of an event, with its number among all events of the transaction and among those of its table.
+/// Builds a change event's `transaction` block: the transaction id, and the event's position among all events of the transaction and
+/// among those for the same table.
 pub fn transaction_block(id: Value, total_order: i64, table_order: i64) -> Value {
     Struct::from_values(TRANSACTION_BLOCK.clone(), vec![id, total_order.into(), table_order.into()]).into()
 }
@@ -206,7 +207,8 @@ impl Envelopes {
         values
     }
 
-    /// The events of an insert, update or delete. An update of the key is a delete and a create.
+    /// Builds the change events for one row's insert, update or delete. An update that changes the key becomes a delete event and a
+    /// create event.
     pub fn changes_of_row(
         &self,
         operation: Operation,

@@ -1,4 +1,4 @@
-//! Debezium's Kafka signal channel. The worker reads the topic.
+//! Debezium's Kafka signal channel: a topic of commands for a connector, which the Connect worker consumes on its behalf.
 
 use headwater_connector_api::SignalTopic;
 

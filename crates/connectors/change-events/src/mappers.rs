@@ -221,7 +221,7 @@ impl SaltedHash {
     }
 }
 
-/// What `ObjectOutputStream` writes for a string: a header, the length, and modified UTF-8.
+/// Serializes a string as Java's `ObjectOutputStream` does: a header, the length, and modified UTF-8.
 fn java_serialization(text: &str) -> Vec<u8> {
     let mut encoded = Vec::new();
     for unit in text.encode_utf16() {

@@ -4,7 +4,7 @@ use headwater_connect_data::java::full_match_regex;
 use headwater_connect_data::{ConfigProblem, Named, parsed_by};
 use regex::Regex;
 
-/// Regular expressions that must match a whole name, in any case.
+/// A list of case-insensitive regular expressions, each of which is matched against a whole name.
 #[derive(Clone, Debug, Default)]
 pub struct Patterns(Vec<Regex>);
 
@@ -39,7 +39,7 @@ impl Patterns {
     }
 }
 
-/// A pair of `….include.list` and `….exclude.list`.
+/// A name filter, configured by a pair of settings such as `table.include.list` and `table.exclude.list`.
 #[derive(Debug, Default)]
 pub struct Filter {
     pub include: Patterns,

@@ -1,4 +1,4 @@
-//! Debezium's signals, and the queue of incremental snapshots that they control. The queue is a part of the offset.
+//! Debezium's signals, and the queue of incremental snapshots that they control. The queue is stored in the connector's source offset.
 
 use std::collections::VecDeque;
 use std::mem;

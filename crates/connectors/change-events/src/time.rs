@@ -31,7 +31,7 @@ pub enum Unit {
     Milliseconds,
     Microseconds,
     Nanoseconds,
-    /// Kafka Connect's logical types.
+    /// Values use Kafka Connect's logical types Date, Time and Timestamp.
     Connect,
     IsoString,
 }
@@ -141,7 +141,7 @@ impl Instant {
     }
 }
 
-/// The inverse of [`days_from_civil`], written as Java's `LocalDate` does.
+/// Formats days since 1970-01-01 as an ISO date, as Java's `LocalDate` does. This is the inverse of [`days_from_civil`].
 fn iso_date(days: i64) -> String {
     let (year, month, day) = civil(days);
     match year {

@@ -8,7 +8,7 @@ use md5::{Digest as _, Md5};
 
 use crate::values::{from_hex, uuid_text};
 
-/// The marker for an unavailable column value, in its form for each type.
+/// The marker that change events carry instead of an unavailable column value, with a representation for each column type.
 #[non_exhaustive]
 pub struct UnavailableValue {
     pub bytes: Vec<u8>,

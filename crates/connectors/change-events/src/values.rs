@@ -54,7 +54,7 @@ impl DecimalMode {
     }
 }
 
-/// Reads a number without an exponent. None for NaN and the infinities.
+/// Parses a decimal number written without an exponent. Returns `None` for NaN and infinity.
 pub fn decimal(text: &str) -> Option<BigDecimal> {
     const MAX_DIGITS_OF_I128: usize = 38;
     let unsigned = text.strip_prefix('-').unwrap_or(text);
@@ -79,7 +79,7 @@ pub fn with_scale(decimal: BigDecimal, scale: i32) -> BigDecimal {
     }
 }
 
-/// A schema with one of Debezium's logical names.
+/// Starts building a Connect schema with the logical type name `io.debezium.NAME`.
 pub fn named(schema_type: SchemaType, name: &str) -> SchemaBuilder {
     SchemaBuilder::new(schema_type).name(format!("io.debezium.{name}")).version(1)
 }
@@ -122,7 +122,7 @@ pub fn uuid_text(mut bytes: [u8; 16], version: u8) -> String {
     hyphenated(&bytes)
 }
 
-/// The text of a UUID.
+/// Formats a UUID as hyphenated text.
 pub fn hyphenated(bytes: &[u8; 16]) -> String {
     [0..4, 4..6, 6..8, 8..10, 10..16].map(|group| to_hex(&bytes[group])).join("-")
 }

@@ -14,8 +14,8 @@ pub fn require_stream(streams: bool) -> Result<()> {
     })
 }
 
-/// Fails unless the verification has reached the same database server as the task. A lagging replica's rows would count as differences,
-/// and a repair would write stale values.
+/// Fails unless the connection that compares tables with their topics reached the same database server as the connector's task. A lagging
+/// database replica would show false differences, and repairing them would write stale values.
 pub fn require_same_server(of_task: Option<&str>, reached: &str) -> Result<()> {
     (of_task == Some(reached)).then_some(()).ok_or_else(|| {
         ConnectError::retriable(
@@ -25,7 +25,7 @@ pub fn require_same_server(of_task: Option<&str>, reached: &str) -> Result<()> {
     })
 }
 
-/// The settings for a snapshot of only these tables that blocks no writer.
+/// Builds connector settings that snapshot only `tables`, without blocking writes to the database.
 pub fn scan_properties(properties: &Properties, tables: &[String]) -> Properties {
     let patterns: Vec<_> =
         tables.iter().map(|name| format!("({})", regex::escape(name).replace(',', "\\,"))).collect();
@@ -75,7 +75,7 @@ pub fn captured_table(
     }
 }
 
-/// Gives a zero to each required field that is null, so that converters accept the struct.
+/// Replaces null in each required field with the zero value of the field's type, so that converters accept the struct.
 pub fn fill_required(value: &mut Value) {
     let Value::Struct(row) = value else { return };
     let schema = row.schema().clone();

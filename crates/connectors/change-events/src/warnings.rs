@@ -12,7 +12,8 @@ pub fn list(names: &[String]) -> String {
     }
 }
 
-/// The text before a list of nullable columns with defaults. None if the connector's value converter is known to keep NULL.
+/// Builds the warning that the value converter may replace NULL with a column's default value. The caller appends the list of affected
+/// columns. Returns `None` if the connector's value converter is known to preserve NULL.
 pub fn null_default_warning(properties: &Properties) -> Option<String> {
     const JSON: (&str, &str) = ("value.converter.replace.null.with.default", "false");
     const REGISTRY: (&str, &str) = ("value.converter.ignore.default.for.nullables", "true");
@@ -25,7 +26,8 @@ pub fn null_default_warning(properties: &Properties) -> Option<String> {
     let setting = match class.trim_end_matches("Converter") {
         "Json" => missing(JSON)?,
         "Avro" | "Protobuf" | "JsonSchema" => missing(REGISTRY)?,
-        // Suggest the settings for both kinds of converter: the connector sets none, and cannot see the worker's default.
+        // The connector has no `value.converter` and cannot see the worker's default, so suggest the settings for both JSON and Schema
+        // Registry converters.
         "" => format!(
             "value.converter with {}={} (JSON) or {}={} (Schema Registry)",
             JSON.0, JSON.1, REGISTRY.0, REGISTRY.1

@@ -79,8 +79,8 @@ impl<'a> Expansion<'a> {
     }
 }
 
-/// Checks that a type's `arg.properties` can be combined. `options`, then `iteration`, then `regex` determines which others are
-/// allowed.
+/// Rejects entries of `arg.properties` that the Avro type does not support or that cannot be combined. The first of `options`,
+/// `iteration` and `regex` that is present determines which other entries are allowed.
 fn check_properties(kind: &str, properties: &Json) -> Result<()> {
     let has = |name| properties.get(name).is_some();
     let allowed: &[&str] = match kind {

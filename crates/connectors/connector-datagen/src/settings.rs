@@ -17,7 +17,7 @@ const SCHEMA_FILE: &str = "schema.filename";
 const KEY_FIELD: &str = "schema.keyfield";
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
-/// The name, the key field and the schema of each quickstart.
+/// The built-in sample data sets that the `quickstart` setting selects. Each entry has the name, the key field and the Avro schema.
 pub(crate) const QUICKSTARTS: [(&str, &str, &str); 8] = [
     ("clickstream", "ip", include_str!("../quickstarts/clickstream.avsc")),
     ("clickstream_codes", "code", include_str!("../quickstarts/clickstream_codes.avsc")),
@@ -35,17 +35,17 @@ settings! {
         /// The topic to write to.
         topic: Arc<str> = string("kafka.topic").required().non_empty();
         quickstart: Option<String> = string(QUICKSTART).high().doc(format!("A built-in schema: {}.", quickstart_names()));
-        /// An Avro schema with arg.properties.
+        /// The Avro schema of the generated records, with arg.properties annotations that control the values.
         schema_text: Option<String> = string(SCHEMA_TEXT);
-        /// A file with such a schema.
+        /// The path of a file with the Avro schema, including arg.properties, from which records are generated.
         schema_file: Option<FilePath> = string(SCHEMA_FILE);
         /// The field that is also the key.
         key_field: Option<String> = string(KEY_FIELD);
         /// The longest pause before a record, in milliseconds.
         max_interval_ms: i32 = int("max.interval").default(500);
-        /// The records of each task; no limit if less than 1.
+        /// The number of records that each task generates; no limit if less than 1.
         iterations: i64 = long("iterations").default(-1);
-        /// Makes the records reproducible.
+        /// The random seed. Setting it makes the generated records reproducible.
         seed: Option<i64> = long("random.seed").low();
         .ignore(&["generate.timeout"]);
     }
@@ -59,7 +59,7 @@ pub(crate) struct Settings {
     pub topic: Arc<str>,
     pub generator: Generator,
     pub reader: AvroDatumReader,
-    /// The index of the key among the fields.
+    /// The index of the schema field whose value is used as the record key.
     pub key_field: Option<usize>,
     pub max_interval: Duration,
     pub iterations: i64,

@@ -1,4 +1,5 @@
-//! Checksums that tell a file that has grown from another with the same name. They are stored in offsets, so they must not change.
+//! Checksums that detect whether a file was appended to or replaced by another with the same name. They are stored in source offsets, so
+//! the algorithm must not change.
 
 use std::fs::File;
 use std::io;

@@ -90,14 +90,14 @@ fn append_to(path: &Path) -> io::Result<File> {
     Ok(file)
 }
 
-/// Devices and pipes cannot be synced.
+/// Treats a sync as successful if the file does not support syncing, as is the case for devices and pipes.
 fn ignore_unsupported(synced: io::Result<()>) -> io::Result<()> {
     synced.or_else(|error| if error.kind() == io::ErrorKind::InvalidInput { Ok(()) } else { Err(error) })
 }
 
 #[async_trait]
 impl SinkTask for BlockingState<Output> {
-    /// One write for all records, so that the lines of several tasks do not mix.
+    /// Appends all records to the file in a single write, so that lines from different tasks do not interleave.
     async fn put(&mut self, records: &[SinkRecord], _: &mut BadRecords) -> Result<Durable> {
         let mut text = String::new();
         for SinkRecord { record, .. } in records {

@@ -26,12 +26,13 @@ settings! {
         file: Option<FilePath> = string(FILE).high();
         /// The topic to write to.
         topic: Arc<str> = string("topic").required().non_empty();
-        /// The most lines that are read at once.
+        /// The maximum number of lines to read in one batch.
         batch_size: usize = int("batch.size").default(2000).at_least(1).low();
     }
 }
 
-/// The path must be checked even if other settings are invalid, because the Java worker may accept them.
+/// Parses only the file path setting. The path must be checked even if other settings are invalid here, because a Java worker may accept
+/// them and run the connector.
 fn file_setting(properties: &Properties) -> Option<FilePath> {
     external(FILE).parse(properties).ok().flatten()
 }
@@ -145,7 +146,8 @@ struct StandardInput {
 impl StandardInput {
     const QUEUED_LINES: usize = 1000;
 
-    /// A read cannot be interrupted, so the thread ends only at the next line after the task.
+    /// Starts a thread that reads lines from standard input. A blocking read cannot be interrupted, so after the task stops, the thread
+    /// exits only when the next line arrives.
     fn start(topic: Arc<str>, batch_size: usize) -> Self {
         let (sender, records) = mpsc::channel(Self::QUEUED_LINES);
         std::thread::spawn(move || {

@@ -133,8 +133,8 @@ impl Tail {
         self.read_lines(file, false)
     }
 
-    /// Detects a rotation before any line was read. Every file matches position 0, so `file` is compared with the content of the last
-    /// opened file.
+    /// Whether the tailed file was rotated before any line was read from it. With no read position to verify, `file` is compared with the
+    /// inode and content of the previously opened file.
     fn is_rotated_before_first_line(&self, file: &File) -> io::Result<bool> {
         let Some(last) = self.last.as_ref().filter(|_| self.cursor.position == 0) else { return Ok(false) };
         let metadata = file.metadata()?;

@@ -38,13 +38,13 @@ settings! {
         .group("Authentication");
         /// How requests are authenticated.
         auth_type: AuthType = string("auth.type").default("NONE");
-        /// For BASIC.
+        /// The user name for BASIC authentication.
         user: Named<Option<String>> = string("connection.user");
-        /// That user's password.
+        /// The password of the user in connection.user.
         password: Secret = password("connection.password");
-        /// For BEARER.
+        /// The token to send with BEARER authentication.
         bearer_token: Named<Option<Secret>> = password("bearer.token");
-        /// For OAUTH2, with client credentials.
+        /// The URL of the token endpoint for OAUTH2 authentication with the client credentials grant.
         token_url: String = string(TOKEN_URL).checked_by(check_url);
         /// The OAuth client's id.
         client_id: Named<Option<String>> = string("oauth2.client.id");
@@ -52,16 +52,17 @@ settings! {
         client_secret: Named<Option<Secret>> = password("oauth2.client.secret");
         /// The scope to request.
         scope: Option<String> = string("oauth2.client.scope").low();
-        /// url puts the credentials into the form.
+        /// How the OAuth client id and secret are sent in a token request: header uses the Authorization header, and url uses the
+        /// form-encoded body.
         client_auth_mode: ClientAuthMode = string("oauth2.client.auth.mode").default("header").low();
         /// Headers of the token request.
         token_headers: Named<Secret> = password("oauth2.client.headers").low();
-        /// What separates those headers.
+        /// The separator between the headers in oauth2.client.headers.
         token_header_separator: String = string("oauth2.client.header.separator")
             .default("|")
             .non_empty()
             .low();
-        /// The field of the response that has the token.
+        /// The field of the OAuth token endpoint's response that contains the access token.
         token_property: String = string("oauth2.token.property").default("access_token").low();
         .define(boolean("oauth2.jwt.enabled").default(false).refused("only client credentials are implemented"));
         .group("Connection");
@@ -73,7 +74,8 @@ settings! {
         max_retries: u32 = int("max.retries").default(10).at_least(0).low();
         /// The pause before the first retry.
         backoff: Duration = long("retry.backoff.ms").default(3000).at_least(0).low();
-        /// Further statuses to retry max.retries times, such as 404,409-412 or 400-.
+        /// Additional HTTP status codes for which a request is retried, up to max.retries times. Accepts codes and ranges, such as
+        /// 404,409-412, or 400- for 400 and above.
         retried_statuses: Statuses = string("retry.on.status.codes").low();
         tls: TlsConfig = TlsConfig::declaration().prefixed("https.");
         proxy: ProxyConfig = ProxyConfig::declaration("user").prefixed("http.proxy.");
@@ -121,7 +123,7 @@ pub(crate) fn invalid(setting: &str) -> impl Fn(ConnectError) -> Problem {
     move |error| Problem::error(setting, format!("Invalid {setting}: {error}"))
 }
 
-/// A request without its credentials.
+/// The method, URL and headers of an HTTP request, without its credentials.
 #[derive(PartialEq)]
 pub(crate) struct Head {
     pub method: Method,
@@ -136,7 +138,7 @@ enum Authentication {
     OAuth(Box<OAuth>),
 }
 
-/// The client credentials grant. A token is used until the API refuses it.
+/// The state of OAuth authentication with the client credentials grant. An access token is reused until the HTTP API rejects it.
 struct OAuth {
     url: Url,
     headers: HeaderMap,
@@ -218,7 +220,7 @@ impl Endpoint {
         })
     }
 
-    /// Gets an OAuth token, if that is the authentication.
+    /// Checks that an OAuth token can be obtained. Does nothing if the endpoint does not use OAuth.
     pub(crate) async fn check(&mut self) -> Result<(), Problem> {
         let Authentication::OAuth(oauth) = &mut self.authentication else { return Ok(()) };
         oauth
@@ -228,7 +230,7 @@ impl Endpoint {
             .map_err(|error| Problem::error(TOKEN_URL, format!("Check {TOKEN_URL}: {error}")))
     }
 
-    /// Returns the last response, whatever its status is.
+    /// Sends an HTTP request with retries. Returns the response to the last attempt, even if it has an error status.
     pub(crate) async fn send(&mut self, head: &Head, body: &[u8]) -> Result<Response> {
         let mut retries = self.retries;
         loop {

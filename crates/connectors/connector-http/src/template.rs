@@ -7,10 +7,10 @@ use headwater_http_client::{Url, parse_url, push_encoded};
 /// The maximum length of a rendered URL. Most servers allow less, and the HTTP library allows 64 KiB.
 const MAX_URL_BYTES: usize = 32 << 10;
 
-/// The text of a variable; `None` if it has no value.
+/// A function that looks up a template variable's value by name, and returns `None` if it has none.
 pub(crate) type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
-/// Literal text and variable names in turn, beginning and ending with text.
+/// A parsed text template. Its parts alternate between literal text and variable names; the first and last are literal text.
 pub(crate) struct Template(Vec<String>);
 
 impl Template {

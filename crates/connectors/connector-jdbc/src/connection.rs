@@ -9,7 +9,8 @@ use jiff::tz::TimeZone;
 
 pub(crate) const URL: &str = "connection.url";
 
-/// The Java connectors' pools and retries. Any other `connection.*` setting is a property of the driver.
+/// The `connection.*` settings with which the Java JDBC connectors tune their connection pools and retries. Any other `connection.*`
+/// setting is a database driver property.
 const TUNING: [&str; 5] = [
     "connection.attempts",
     "connection.backoff.ms",
@@ -19,7 +20,8 @@ const TUNING: [&str; 5] = [
 ];
 
 settings! {
-    /// The classes differ in the name of the user's setting. Each reads both names.
+    /// The database connection settings. Connector classes differ in whether they declare `connection.user` or `connection.username`
+    /// (`user_setting`), but all accept both.
     pub(crate) struct ConnectionConfig(user_setting: &str) {
         .group("Database");
         // The JDBC URL is declared as a secret, because it may contain a password.
@@ -30,7 +32,7 @@ settings! {
         username: Option<String> = external("connection.username");
         /// The user's password.
         password: Option<Secret> = password("connection.password").high();
-        /// For the properties of the driver.
+        /// The connector's unparsed settings, from which the database driver's properties are read.
         properties: Properties = originals();
         .define(password("connection.sslpassword").low().doc("The password of the client's TLS key."));
         .ignore(&TUNING);

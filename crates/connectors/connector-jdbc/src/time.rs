@@ -89,7 +89,8 @@ pub(crate) fn to_local(instant: Nanos, zone: &TimeZone) -> Nanos {
     instant + Nanos::from(zone.to_offset(timestamp).seconds()) * SECOND
 }
 
-/// The instant at which a clock in the zone shows a time; the earlier one if there are two.
+/// Converts a local time in `zone` to an instant. If the local time occurs twice, as when daylight saving time ends, returns the earlier
+/// instant.
 pub(crate) fn to_instant(local: Nanos, zone: &TimeZone) -> Nanos {
     // Fall back to offset arithmetic for the common value 9999-12-31, which is a valid jiff date but beyond jiff's timestamp range.
     let exact = civil(local).and_then(|time| zone.to_timestamp(time).ok());

@@ -1,4 +1,4 @@
-//! Lambda's `Invoke` request, and what its responses mean.
+//! Sends `Invoke` requests to AWS Lambda and interprets the responses.
 
 use headwater_aws::Aws;
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
@@ -13,7 +13,7 @@ use crate::settings::{InvocationType, LambdaConfig, SERVICE};
 const MAX_SYNC_PAYLOAD_BYTES: usize = 6 << 20;
 const MAX_ASYNC_PAYLOAD_BYTES: usize = 1 << 20;
 const MAX_MESSAGE_CHARS: usize = 400;
-/// Failures of a function that cannot be loaded. They are not the fault of a record.
+/// The AWS Lambda error types which mean that the function's code could not be loaded. They are not caused by the records sent.
 const DEPLOYMENT_ERRORS: [&str; 5] = [
     "Runtime.HandlerNotFound",
     "Runtime.ImportModuleError",

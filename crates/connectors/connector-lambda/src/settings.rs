@@ -40,13 +40,14 @@ choices! {
 settings! {
     pub(crate) struct LambdaConfig {
         .group("Function");
-        /// The function's name or ARN, with a version or alias after a colon.
+        /// The Lambda function's name or ARN, optionally followed by a colon and a version or alias.
         function: String = string(FUNCTION_NAME).required().checked_by(check_function_name);
         /// Whether the sink waits for the function's result, or only until Lambda has queued the event.
         invocation_type: InvocationType = string("aws.lambda.invocation.type").default("sync").high();
-        /// The most records of one invocation.
+        /// The maximum number of records sent in one invocation of the Lambda function.
         batch_size: usize = int("aws.lambda.batch.size").default(20).at_least(1).high();
-        /// Whether a record that the function fails on is a bad record, or is skipped with or without a warning.
+        /// What happens to a record for which the Lambda function fails: it is reported as a record error, skipped with a warning, or
+        /// skipped silently.
         on_error: OnError = string("behavior.on.error").default("fail");
         /// The time limit of an invocation in milliseconds. It should exceed the function's.
         timeout: Duration = int("aws.lambda.socket.timeout").default(50_000).at_least(1).low();

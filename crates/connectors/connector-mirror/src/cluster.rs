@@ -20,7 +20,7 @@ impl Cluster {
         }
     }
 
-    /// A client's error as a connector's, with this cluster's name.
+    /// Converts a Kafka client error to a connector error whose message names this cluster.
     pub(crate) fn error(self, error: Error) -> ConnectError {
         let message = format!("The {} cluster: {error:#}", self.name());
         let kind = if error.retriable() { ErrorKind::Retriable } else { ErrorKind::Fatal };

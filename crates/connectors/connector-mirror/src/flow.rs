@@ -1,4 +1,5 @@
-//! What the three connectors share: the two clusters, their clients, and which topics go from one to the other.
+//! Code shared by the MirrorMaker 2 source, checkpoint and heartbeat connectors: the source and target clusters, their clients, and the
+//! selection of topics to mirror.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,7 +18,7 @@ use crate::settings::FlowConfig;
 
 /// How long a mirror task's poll waits at most.
 pub(crate) const POLL_TIMEOUT: Duration = Duration::from_millis(500);
-/// The time limit of each request of a validation.
+/// The timeout for each Kafka request that is sent to validate the connector's configuration.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The log start offset and the high watermark of a partition.
@@ -46,7 +47,7 @@ impl Flow {
         (is_selected || is_heartbeats) && self.naming.may_mirror(topic)
     }
 
-    /// The target's partition that has the copy of `source`.
+    /// Returns the target cluster's partition to which the `source` partition is mirrored.
     pub(crate) fn remote_partition(&self, source: &TopicPartition) -> TopicPartition {
         TopicPartition { topic: self.naming.remote(&source.topic), partition: source.partition }
     }
@@ -180,7 +181,8 @@ impl Flow {
         }
     }
 
-    /// Turns the failure of one topic or group into a warning, so that the others continue. An outage stays an error.
+    /// Logs a failure that affects only one topic or group as a warning, so that the others are still mirrored. A cluster outage is
+    /// returned as an error.
     pub(crate) fn tolerate<T>(
         &self,
         cluster: Cluster,
@@ -203,7 +205,7 @@ impl Flow {
         }
     }
 
-    /// The first or the end offsets of those partitions that exist.
+    /// Lists the log start or end offsets of the given partitions, omitting those that do not exist.
     pub(crate) async fn list_offsets(
         &self,
         (cluster, admin): (Cluster, &SharedAdmin),
@@ -279,8 +281,8 @@ pub(crate) fn client_settings(properties: &Properties, cluster: Cluster, role: &
             |(name, value): (&String, &String)| Some((name.strip_prefix(&prefix)?.to_owned(), value.clone()));
         settings.extend(properties.iter().filter_map(strip));
     }
-    // Drop `override.*`, which is for the worker's own clients, and `config.providers`, which would read files without the worker's
-    // allowed-path check.
+    // Drop `override.*` settings, which are for the Connect worker's own clients. Also drop `config.providers`, which could read files
+    // without the worker's allowed-path check.
     settings.retain(|name, _| {
         !NOT_OF_CLIENTS.contains(&name.as_str())
             && !name.starts_with("override.")

@@ -6,7 +6,7 @@ use headwater_client::{PartitionIndex, Record, TopicPartition};
 
 use crate::offset_map::Run;
 
-/// The first field of the values of checkpoints and heartbeats.
+/// The format version, 0, with which the record values of MirrorMaker 2 checkpoints and heartbeats begin.
 const VERSION: [u8; 2] = [0, 0];
 /// A Headwater-specific offset sync header: the number of records, consecutive in both clusters, that end at the sync's offsets. Kafka's
 /// connectors ignore headers.

@@ -1,4 +1,5 @@
-//! `MirrorHeartbeatConnector`: a record each second in the topic `heartbeats`, whose copies show that mirrors work.
+//! `MirrorHeartbeatConnector`: writes a record to the `heartbeats` topic every second. The arrival of these records in another cluster
+//! shows that mirroring works.
 
 use headwater_connect_data::ConfigDef;
 use headwater_connector_api::{

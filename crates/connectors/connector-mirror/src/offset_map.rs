@@ -126,7 +126,8 @@ mod tests {
 
     use super::*;
 
-    /// Copies a log with gaps, with commits and aborts. Returns the map and the committed records' (upstream, downstream) offsets.
+    /// Simulates mirroring a log that has offset gaps, using transactions that commit or abort. Returns the resulting offset map, and the
+    /// source and target offset of each committed record.
     fn copy(random: &mut Random, runs: usize, loses_syncs: bool) -> (OffsetMap, Vec<(i64, i64)>) {
         let (mut map, mut copied) = (OffsetMap::default(), Vec::new());
         let (mut upstream, mut downstream) = (0, 0);

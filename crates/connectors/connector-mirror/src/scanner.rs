@@ -1,4 +1,4 @@
-//! Reads ranges of partitions as checksums, to compare the two clusters.
+//! Reads offset ranges of partitions and computes checksums of their records, to compare the source and target clusters.
 
 use std::collections::VecDeque;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};

@@ -11,9 +11,11 @@ use regex::Regex;
 use crate::cluster::Cluster;
 
 pub(crate) const BYTES_CONVERTER: &str = "org.apache.kafka.connect.converters.ByteArrayConverter";
-/// Our addition: topic settings whose value is copied even where it is the source's default.
+/// The name of a Headwater-specific setting. It lists the topic settings that are mirrored even if they have the source cluster's default
+/// value.
 pub(crate) const SOURCE_DEFAULTS: &str = "use.source.defaults.for";
-/// A setting that MirrorMaker 2 does not have. `headwater mirror` sets it.
+/// The name of the setting that enables migration mode, in which a target topic's limits are raised to fit the source's records, and a
+/// deleted target topic is mirrored again. `headwater mirror` sets it; MirrorMaker 2 has no such setting.
 pub(crate) const MIGRATION: &str = "migration.enabled";
 pub(crate) const ASSIGNED_PARTITIONS: &str = "task.assigned.partitions";
 const EXCLUDED_TOPIC_SETTINGS: &str = "follower.replication.throttled.replicas, leader.replication.throttled.replicas, \
@@ -37,7 +39,7 @@ settings! {
         max_sync_lag: i64 = long("offset.lag.max").default(100).at_least(0);
         /// Patterns of topic settings that are not copied.
         excluded_settings: Patterns = list("config.properties.exclude").default(EXCLUDED_TOPIC_SETTINGS);
-        /// The cluster whose defaults apply to settings that a topic does not have.
+        /// Whether the source or the target cluster's defaults apply to settings that are not set explicitly on a mirrored topic.
         defaults_from: Cluster = string("use.defaults.from").default("target");
         /// Patterns of topic settings that are copied even if their value comes from the source's brokers.
         source_defaults: Patterns = list(SOURCE_DEFAULTS).default("");
@@ -79,19 +81,21 @@ settings! {
 }
 
 settings! {
-    /// The settings of all three connectors. A connector that does not read the source selects no topics.
+    /// The settings common to the MirrorMaker 2 source, checkpoint and heartbeat connectors. Topic selection applies only to those that
+    /// read from the source cluster.
     #[derive(Clone)]
     pub(crate) struct FlowConfig(reads_source: bool) {
         .group("Clusters");
-        /// The source's name in the names of topics and in offsets.
+        /// The alias of the source cluster, used in topic names and in source offsets.
         source_alias: String = string("source.cluster.alias").required().non_empty();
-        /// The target's name.
+        /// The alias (name) of the target cluster.
         target_alias: String = string("target.cluster.alias").default("target").non_empty().high();
-        /// Brokers of the source. Other client settings have the same prefix.
+        /// The bootstrap servers of the source cluster. Other client settings for that cluster also use the prefix source.cluster.
         _source_servers: String = required_if(reads_source, list("source.cluster.bootstrap.servers"));
-        /// Brokers of the target, which is the worker's cluster. Other client settings have the same prefix.
+        /// The bootstrap servers of the target cluster, which is the worker's cluster. Its other client settings also have the prefix
+        /// target.cluster.
         _target_servers: String = list("target.cluster.bootstrap.servers").required();
-        /// Whether the connector has tasks.
+        /// Whether mirroring is enabled. If false, the connector starts no tasks.
         is_enabled: bool = boolean("enabled").default(true).low();
         /// The time limit of an administrative request.
         admin_timeout_ms: Named<u32> = long("admin.timeout.ms")
@@ -100,9 +104,9 @@ settings! {
             .between(1, i32::MAX.into());
         /// Whether mirrored topics get the source's alias as a prefix (Default) or keep their names (Identity).
         policy: Policy = class("replication.policy.class").default(Policy::Default);
-        /// The text between an alias and a topic's name.
+        /// The separator between the cluster alias and the original topic name in a mirrored topic's name.
         separator: String = string("replication.policy.separator").default(".").non_empty().low();
-        /// Whether the names of internal topics have that separator too.
+        /// Whether replication.policy.separator is also used in the names of the mirror's internal topics.
         separates_internal_topics: bool = boolean("replication.policy.internal.topic.separator.enabled")
             .default(true)
             .low();
@@ -112,7 +116,7 @@ settings! {
         .ignore(&["use.incremental.alter.configs"]);
         topics: TopicsConfig = TopicsConfig::declaration().only_if(reads_source).map(Option::unwrap_or_default);
         transforms: Vec<String> = external("transforms");
-        /// For the settings of the clients.
+        /// The connector's raw properties, from which the Kafka clients' settings are taken.
         properties: Properties = originals();
     }
 }
@@ -131,7 +135,8 @@ settings! {
         syncs_cluster: Cluster = string("offset-syncs.topic.location").default("source");
         /// Whether offset syncs are written. The translation of offsets needs them.
         emits_syncs: Named<bool> = boolean("emit.offset-syncs.enabled").default(true).low();
-        /// Whether a copy's limits are raised for the source's records, and a deleted copy is mirrored again. Transforms switch it off.
+        /// Whether the connector runs in migration mode: it raises a target topic's limits so that the source's records are accepted, and
+        /// mirrors a topic again if its target topic was deleted. This mode is off if transforms are configured.
         is_migration: bool = boolean(MIGRATION).default(false).low();
         .define(java_class("topic.filter.class", "org.apache.kafka.connect.mirror.DefaultTopicFilter"));
         .refuse(&["topics.blacklist"], "its name is topics.exclude since Kafka 4.0.");
@@ -176,7 +181,7 @@ pub(crate) fn is_client_setting(name: &str) -> bool {
 }
 
 settings! {
-    /// The two settings of periodic work.
+    /// The pair of settings that control one of the mirror's periodic tasks: `STEM.enabled` and `STEM.interval.seconds`.
     pub(crate) struct Schedule(stem: &str, is_enabled: bool, seconds: u32, what: &str) {
         is_enabled: Named<bool> = boolean(format!("{stem}.enabled"))
             .default(is_enabled)
@@ -189,7 +194,7 @@ settings! {
 }
 
 impl Schedule {
-    /// `None` if the work is disabled, or its interval is negative.
+    /// Returns the interval of a periodic mirroring task; `None` if the task is disabled or its configured interval is negative.
     pub(crate) fn interval(&self) -> Option<Duration> {
         let seconds = u32::try_from(self.seconds.min(u32::MAX.into())).ok()?;
         self.is_enabled.then(|| Duration::from_secs(seconds.max(1).into()))

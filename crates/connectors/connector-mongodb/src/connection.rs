@@ -1,4 +1,4 @@
-//! Connection strings, clients, and which errors are outages.
+//! Parses MongoDB connection strings, creates clients, and determines which errors indicate an outage.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -16,13 +16,13 @@ use mongodb::options::{
 
 use crate::stores::{Stores, StoresConfig};
 
-/// The connection string of MongoDB's own source and sink.
+/// The name of the connection string setting in MongoDB's official source and sink connectors.
 pub const URI: &str = "connection.uri";
 pub const JAVA_CLASS: &str = "it names a Java class.";
-/// A validation must not wait for the driver's 30 seconds.
+/// The timeout for contacting MongoDB during configuration validation, for which the driver's 30 seconds are too long.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The server's codes for elections, shutdowns, lost cursors, timeouts, write conflicts and a full disk.
+/// The MongoDB error codes that are retriable: those for elections, shutdowns, lost cursors, timeouts, write conflicts and a full disk.
 const TRANSIENT_CODES: [i32; 31] = [
     6, 7, 24, 43, 46, 50, 63, 64, 89, 91, 94, 112, 133, 134, 150, 175, 189, 202, 234, 237, 262, 462, 9001,
     10107, 11600, 11601, 11602, 13388, 13435, 13436, 14031,
@@ -135,7 +135,8 @@ impl Deployment {
         })
     }
 
-    /// Connects for a validation, and passes the connection to `inspect`.
+    /// Validates the connection settings by connecting to MongoDB and running `inspect` on the connection. Returns any failure as a
+    /// validation problem.
     pub async fn check(mut self, inspect: impl AsyncFnOnce(Connection) -> Result<()>) -> Vec<Problem> {
         self.uri.server_selection_timeout = Some(CHECK_TIMEOUT);
         let outcome = async { inspect(self.connect().await?).await }.await;
@@ -146,7 +147,7 @@ impl Deployment {
 
 const COMMAND_NOT_FOUND: i32 = 59;
 
-/// A client whose deployment has responded.
+/// A MongoDB client that has successfully connected, with the server's capabilities.
 pub struct Connection {
     pub client: Client,
     /// Whether the deployment supports change streams, which a standalone server does not.
@@ -154,7 +155,8 @@ pub struct Connection {
     pub wire_version: i32,
 }
 
-/// The driver's messages quote parts of the text, so they are shown only for the text without user and password.
+/// Parses a MongoDB connection string. The driver's error messages quote their input, so the reported error comes from parsing a copy
+/// without the real user name and password.
 fn parse_uri(text: &str) -> Result<ConnectionString, String> {
     ConnectionString::parse(text).map_err(|error| {
         let Some((before, hosts)) = text.rsplit_once('@') else { return error.kind.to_string() };
@@ -174,7 +176,7 @@ settings! {
         uri: Named<Secret> = password(URI).default(default_uri).high();
         /// The version of the Stable API to declare.
         api_version: Option<String> = string("server.api.version").one_of(&["", "1"]).low();
-        /// Whether the server refuses commands outside that API.
+        /// Whether MongoDB rejects commands that are not part of the Stable API version set in server.api.version.
         is_strict: bool = boolean("server.api.strict").default(false).low();
         /// Whether the server refuses deprecated commands.
         refuses_deprecated: bool = boolean("server.api.deprecation.errors").default(false).low();

@@ -9,7 +9,8 @@ use mongodb::options::TlsOptions;
 use tempfile::NamedTempFile;
 
 settings! {
-    /// The name of a password's setting is that of its store with `password_suffix`.
+    /// The TLS trust store and key store settings. Each store's password setting is named after the store's setting, followed by
+    /// `password_suffix`.
     pub struct StoresConfig(password_suffix: &str) {
         /// The trusted CAs, as JKS, PKCS12 or PEM.
         trust_store: Option<FilePath> = string("truststore").low();
@@ -22,7 +23,7 @@ settings! {
     }
 }
 
-/// The contents of the stores as PEM.
+/// The contents of the TLS trust store and key store, in PEM format.
 #[derive(Clone)]
 pub struct Stores {
     trusted: Option<String>,
@@ -48,7 +49,8 @@ impl Stores {
         })
     }
 
-    /// Only the worker's user can read the returned files, and dropping them deletes them.
+    /// Writes the trusted CAs and the client's certificate and key to temporary PEM files, and sets their paths in `options`. Only the
+    /// worker's OS user can read the returned files, and dropping them deletes them.
     pub fn apply(&self, options: &mut TlsOptions) -> io::Result<Vec<NamedTempFile>> {
         let mut files = Vec::new();
         for (pem, path) in

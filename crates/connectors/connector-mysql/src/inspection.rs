@@ -16,7 +16,7 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     problems(&mut connection, settings, &server).await
 }
 
-/// Fails with the first error, and shows the warnings in the task's status.
+/// Reports the problems found on the MySQL server: adds warnings to the task's status, and fails at the first error.
 pub fn report(problems: Vec<Problem>, context: &Context) -> Result<()> {
     for problem in problems {
         if !problem.is_warning {

@@ -48,7 +48,7 @@ pub fn quoted(name: &str) -> String {
 pub struct Definition {
     pub charset: String,
     pub columns: Vec<Column>,
-    /// The primary key, or a unique key in its place.
+    /// The columns of the table's primary key, or of a unique key if it has no primary key.
     pub key: Vec<String>,
     /// Whether the table has ever had a unique key. It stays set after that key is dropped.
     pub has_unique_key: bool,
@@ -143,7 +143,7 @@ impl Column {
         }
     }
 
-    /// The constant of `java.sql.Types`.
+    /// Returns the column's JDBC type code, as defined in `java.sql.Types`.
     pub fn jdbc_type(&self) -> i32 {
         self.sql_type().1
     }

@@ -143,7 +143,7 @@ pub fn part_of(sql: &str, statement: &Statement, index: usize) -> String {
     }
 }
 
-/// The statements by which Debezium describes a database in a snapshot.
+/// Builds the DROP DATABASE, CREATE DATABASE and USE statements that Debezium emits for a database during a snapshot.
 pub fn database_statements(name: &str, charset: &str, collation: &str) -> [String; 3] {
     let name = quoted(name);
     [

@@ -84,7 +84,8 @@ impl Connection {
         Ok((sql, Arc::new(definition)))
     }
 
-    /// The file and offset of the log's end, `binlog-do-db`, `binlog-ignore-db`, and MySQL's GTIDs.
+    /// Queries the binlog status. Returns the current binlog file, its end position, the `binlog-do-db` and `binlog-ignore-db` filters,
+    /// and, for MySQL, the executed GTID set.
     pub async fn log_status(&mut self, server: &Server) -> Result<[String; 5]> {
         let sql = if server.is_mariadb || server.version < (8, 2) {
             "SHOW MASTER STATUS"

@@ -36,7 +36,7 @@ pub type Chunk = (Vec<Record>, Option<Cursor>);
 pub struct Snapshot {
     reader: Fuse<BoxFuture<'static, Result<()>>>,
     chunks: mpsc::Receiver<Chunk>,
-    /// The server's id of the reader's connection.
+    /// The id that MySQL assigned to the connection that reads the snapshot.
     pub connection_id: u32,
 }
 
@@ -116,7 +116,7 @@ struct Scan {
     table: Table,
     sql: String,
     is_custom: bool,
-    /// The column by which the rows are ordered, so that the scan can continue after any of them.
+    /// The index of the column by which the snapshot orders the table's rows, so that an interrupted scan can resume after any row.
     order: Option<usize>,
     estimated_rows: u64,
 }

@@ -100,7 +100,7 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
             server.identity()
         )));
     }
-    // Check for GTIDs that the server lacks, because MySQL itself checks only those with its own server UUID.
+    // Check that the server has all GTIDs of the stored position. MySQL itself checks only those with its own server UUID.
     if let Some(gtids) = server.usable_gtids(settings, position).filter(|_| !server.is_mariadb) {
         let [unknown] =
             connection.row(&format!("SELECT GTID_SUBTRACT('{gtids}', @@global.gtid_executed)")).await?;
@@ -141,7 +141,8 @@ async fn add_unique_indexes(
     Ok(())
 }
 
-/// Recovers the table definitions from the catalog, because an offset stored by Debezium or a user has none.
+/// Reads the table definitions from the database catalog. This is needed when resuming from a source offset stored by Debezium or set by
+/// a user, which has no table definitions.
 async fn recover(
     connection: &mut Connection,
     session: &Session,
@@ -190,7 +191,8 @@ async fn begin_transaction(
     Ok((position, lock))
 }
 
-/// A connection that blocks writers until it is closed.
+/// Opens a connection and takes the snapshot's read lock on it: the global lock or, if that is denied, locks on the captured tables.
+/// Writes to the locked tables are blocked until the connection is closed.
 async fn lock(session: &Session) -> Result<Connection> {
     let Session { settings, server, .. } = session;
     let mut connection = Connection::open(settings).await?;

@@ -82,7 +82,8 @@ impl SourceTables for BinlogConnector {
         let end = Offset::parse(task_position)?;
         require_same_server(end.server.as_deref(), session.server.identity())?;
         let mut own = scan_properties(properties, tables);
-        // Without GTIDs, use minimal snapshot locking: only the lock ensures that MySQL's snapshot sees every streamed transaction.
+        // Without GTIDs, set the snapshot locking mode to `minimal`. Only a lock then guarantees that the table scan sees every
+        // transaction that the connector has already streamed.
         if session.server.usable_gtids(&session.settings, &end.position).is_none()
             && session.settings.config.locking_mode != LockingMode::None
         {

@@ -20,7 +20,8 @@ const WORKER_SETTINGS: [&str; 9] = [
     "offsets.storage.topic",
 ];
 
-/// Completes the settings of a relay that runs without a Connect cluster. Keys, payloads and headers are written unchanged.
+/// Adds the connector settings that an outbox relay needs to run as a command, without a Connect cluster. They make it write keys,
+/// payloads and headers unchanged.
 ///
 /// # Errors
 /// The settings are wrong.
@@ -51,7 +52,7 @@ pub fn command_properties(mut properties: Properties) -> Result<Properties> {
     Ok(properties)
 }
 
-/// The statements that create the table that the settings name. It does not connect.
+/// Returns the SQL statements that create the configured outbox table, without connecting to the database.
 ///
 /// # Errors
 /// The settings are wrong.

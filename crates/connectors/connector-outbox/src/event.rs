@@ -1,4 +1,4 @@
-//! A row of the outbox, and its record.
+//! An outbox table row, and its conversion to a Kafka record.
 
 use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaType, Value};
 

@@ -9,7 +9,8 @@ use tokio::sync::mpsc;
 
 use crate::event::Event;
 
-/// Notifications that wait for the webhook. More are dropped; each is repeated while its row fails.
+/// The maximum number of notifications queued for the webhook. Further ones are dropped, which is acceptable because a notification is
+/// repeated as long as its outbox row cannot be published.
 const MAX_QUEUED: usize = 1000;
 const POST_TIMEOUT: Duration = Duration::from_secs(10);
 const POST_RETRIES: u32 = 2;
@@ -40,7 +41,8 @@ impl Webhook {
         parse_url(url).map(Self).map_err(|error| error.to_string())
     }
 
-    /// Posts in a task of its own, so that a slow receiver does not delay the relay. The task ends after the sender is dropped.
+    /// Starts a task that posts notifications to the webhook, so that a slow webhook does not delay the outbox relay. The task ends after
+    /// the returned sender is dropped.
     pub(crate) fn spawn(self, context: Context) -> mpsc::Sender<String> {
         let (sender, mut bodies) = mpsc::channel::<String>(MAX_QUEUED);
         tokio::spawn(async move {

@@ -15,14 +15,14 @@ use crate::receipt::Receipt;
 use crate::settings::Settings;
 use crate::table::{BATCH_BYTES, Outbox, Selection};
 
-/// How long a poll of the worker waits for rows.
+/// The maximum time that one poll of the source task waits for new outbox rows.
 const MAX_WAIT: Duration = Duration::from_millis(500);
 
 /// How often the relay looks for failed rows whose back-off is over.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The server ends a session that is silent for this long beyond the poll interval. That releases the lock of a relay whose machine
-/// has vanished, which TCP alone would notice after hours.
+/// How long the outbox relay's database session may be idle, beyond the poll interval, before the database closes it. That releases the
+/// lock of a relay whose host has failed, which TCP alone would take hours to detect.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(crate) struct Relay {
@@ -165,8 +165,8 @@ impl Relay {
     }
 }
 
-/// Sets the session's idle timeouts and, on PostgreSQL, READ COMMITTED. Under SERIALIZABLE, the relay would make writers' transactions
-/// fail.
+/// Sets the database session's idle timeouts and, on PostgreSQL, the READ COMMITTED isolation level. Under SERIALIZABLE, the relay's
+/// queries would cause serialization failures in transactions that write to the outbox.
 async fn configure_session(connection: &mut Connection, settings: &Settings) -> Result<()> {
     let seconds = (settings.poll_interval + IDLE_TIMEOUT).as_secs();
     let sql = match connection.dialect() {

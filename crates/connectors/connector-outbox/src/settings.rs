@@ -45,13 +45,13 @@ settings! {
     pub(crate) struct ColumnNames {
         /// The unique, increasing integer column that orders the rows.
         sequence: Named<String> = column("table.field.sequence", "seq");
-        /// The column for the header id.
+        /// The column that contains the event id, which is sent in the record header named id.
         id: Named<String> = column("table.field.event.id", "id");
-        /// The column for the key.
+        /// The outbox table column that supplies the Kafka record's key.
         key: Named<String> = column("table.field.event.key", "aggregateid");
-        /// The column for the value.
+        /// The outbox table column that holds the Kafka record's value.
         payload: Named<String> = column("table.field.event.payload", "payload");
-        /// The column that chooses the topic.
+        /// The outbox table column whose value determines the destination topic.
         route: Named<String> = column("route.by.field", "aggregatetype");
         /// A timestamp column for the record's timestamp; by default the time of sending.
         timestamp: Named<String> = string("table.field.event.timestamp").low();
@@ -74,31 +74,35 @@ settings! {
         sent_rows: SentRows = string("sent.rows").default("mark").high();
         /// The pause after a poll that found no row.
         poll_interval: Duration = int("poll.interval.ms").default(50).between(1, 3_600_000);
-        /// The most rows of one Kafka transaction.
+        /// The maximum number of outbox rows sent in one Kafka transaction.
         batch_rows: usize = int("batch.max.rows").default(2000).between(1, 10_000).low();
         .group("Records");
         columns: ColumnNames = ColumnNames::declaration();
-        /// More columns, each as COLUMN:header, COLUMN:header:NAME or COLUMN:partition.
+        /// Additional outbox columns to use for each record. COLUMN:header adds the column's value as a header of the same name,
+        /// COLUMN:header:NAME adds it as the header NAME, and COLUMN:partition uses it as the record's partition.
         placements: Vec<String> = list(PLACEMENT);
-        /// A pattern for the value that chooses the topic.
+        /// A regular expression that is matched against an outbox row's routing value. Its groups can be used in route.topic.replacement
+        /// to form the topic name.
         topic_pattern: Regex = string("route.topic.regex").default("(?<routedByValue>.*)").low();
-        /// The topic, with groups of the pattern.
+        /// The name of the destination topic, which can refer to capture groups of route.topic.regex.
         topic_replacement: String = string("route.topic.replacement")
             .default("outbox.event.${routedByValue}");
         /// Whether an empty payload becomes a tombstone.
         sends_tombstones: bool = boolean("route.tombstone.on.empty.payload").default(false).low();
-        /// With bytes, text is sent as bytes too, for ByteArrayConverter.
+        /// The type of the record value. The default, column, follows the payload column's type. With bytes, a text payload is also sent
+        /// as bytes, for use with ByteArrayConverter.
         payload_type: PayloadType = string("payload.type").default("column").low();
         .only("table.expand.json.payload", "false", "StringConverter writes a JSON payload unchanged");
         .refuse(&["table.field.event.schema.version"], "the payload has no schema");
         .group("Failures");
         /// The wait after a row's first failure. It doubles with each further one.
         first_backoff_ms: u64 = long("retry.backoff.ms").default(1000).between(1, 86_400_000);
-        /// The longest wait.
+        /// The maximum back-off before a failed outbox row is retried, in milliseconds.
         max_backoff_ms: u64 = long("retry.backoff.max.ms").default(60_000).between(1, 86_400_000).low();
-        /// A notification is sent each time a row has failed this often.
+        /// The number of failed attempts to publish an outbox row after which a notification is sent. It is repeated at every multiple of
+        /// this number.
         notification_failures: i64 = int("notification.failures").default(5).at_least(1);
-        /// A topic for notifications.
+        /// The Kafka topic for notifications about outbox rows that repeatedly fail to be published.
         notification_topic: Option<String> = string("notification.topic");
         /// An HTTP or HTTPS URL to which notifications are posted.
         webhook: Option<Secret> = password(WEBHOOK);
@@ -172,12 +176,13 @@ impl Settings {
         Self::parse(properties, context).map_err(|problem| ConnectError::config(problem.message))
     }
 
-    /// The wait after this number of failures.
+    /// Returns the retry delay, in milliseconds, for an outbox row that has failed `failures` times.
     pub(crate) fn backoff_ms(&self, failures: i64) -> i64 {
         self.backoff.without_jitter(failures.clamp(1, u32::MAX.into()) as u32).cast_signed()
     }
 
-    /// The table's name within its server, the same with and without its default schema.
+    /// Returns the name of the relay's lock on the outbox table. It is the same whether or not the configured table name includes the
+    /// default schema.
     pub(crate) fn lock_name(&self) -> String {
         // The lock name needs the database only on MySQL: PostgreSQL's advisory locks are scoped to a database, and SQLite's lock to a
         // file.

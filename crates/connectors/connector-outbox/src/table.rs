@@ -10,7 +10,8 @@ use crate::settings::Settings;
 /// The soft size limit for a batch of outbox rows, in bytes. The row that exceeds it is the last one included.
 pub(crate) const BATCH_BYTES: usize = 2 << 20;
 
-/// Rows per IN list. From 1,000 on, MariaDB turns the list into a join, which could wait for the locks of other rows.
+/// The maximum number of rows in one SQL IN list. MariaDB turns a list of 1,000 or more into a join, which could block on the locks of
+/// unrelated rows.
 const LIST_ROWS: usize = 500;
 
 /// The relay's own columns, with their types in PostgreSQL, MySQL and SQLite.
@@ -46,7 +47,7 @@ const EVENT_COLUMNS: [(&str, [&str; 3]); 6] = [
     ("payload", ["jsonb", "JSON", "TEXT"]),
 ];
 
-/// The statements that create an outbox table and its indexes.
+/// Builds the SQL statements that create an outbox table and its indexes.
 #[must_use]
 pub fn create_table(name: &TableName, dialect: Dialect) -> String {
     let table = dialect.quote_table(name);
@@ -89,7 +90,8 @@ pub(crate) struct Outbox {
     select_unsent: String,
     /// The SQL condition that an outbox row is not blocked by an earlier failed row of the same aggregate.
     is_not_held: String,
-    /// Keeps MySQL from scanning a small table, where it would wait for the uncommitted rows of writers.
+    /// An index hint for MySQL statements. Without it MySQL may scan all of a small outbox table, and block on rows that other
+    /// transactions have not committed yet.
     index_hint: &'static str,
     is_binary: bool,
     deletes_rows: bool,
@@ -166,7 +168,8 @@ impl Outbox {
         let Self { table, select_unsent, is_not_held, sequence, .. } = self;
         let condition = match selection {
             Selection::Due => format!("retry_at <= {} AND {is_not_held}", self.time_after(0)),
-            // Skip the per-row check for earlier failures if no row has `retry_at`. That is safe, because only the relay sets the column.
+            // If no outbox row has `retry_at`, none awaits a retry, so omit the condition that holds a row back after an earlier failed
+            // row. That is safe, because only this connector sets the column.
             Selection::Fresh => match connection
                 .query_cell(&format!("SELECT 1 FROM {table} WHERE retry_at IS NOT NULL LIMIT 1"))
                 .await?

@@ -1,4 +1,4 @@
-//! What the system catalogs say about tables, types, slots and transactions.
+//! Queries PostgreSQL's system catalogs for tables, types, replication slots and transactions.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -11,7 +11,7 @@ use crate::types::PgType;
 use crate::wire::pgoutput::Relation;
 use crate::wire::{Connection, Lsn, Row, identifier, literal};
 
-/// The end of the log that can be streamed, on a primary or a standby.
+/// A SQL expression for the highest WAL position that can be streamed. It works on both a primary and a standby.
 const END_OF_LOG: &str =
     "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END";
 const VISIBILITY_ATTEMPTS: u32 = 100;
@@ -72,7 +72,8 @@ impl TableEntry {
 pub struct TableDefinition {
     pub id: TableId,
     pub columns: Vec<ColumnDefinition>,
-    /// The primary key, or else the index of the replica identity, or else the first unique index of all rows.
+    /// The columns that identify a row: those of the primary key, or else of the replica identity index, or else of the first unique
+    /// index that is not partial.
     pub key: Vec<String>,
     pub has_primary_key: bool,
 }
@@ -244,7 +245,7 @@ impl Catalog {
         Ok(PgType { modifier: if modifier < 0 { pg_type.modifier } else { modifier }, ..pg_type })
     }
 
-    /// Follows domains, and an array to its element type.
+    /// Looks up a PostgreSQL type by OID, resolving a domain to its base type and an array to its element type.
     async fn resolve_type(&mut self, mut oid: u32) -> Result<PgType> {
         let mut resolved = PgType { modifier: -1, ..PgType::default() };
         loop {

@@ -8,11 +8,12 @@ use crate::wire::Lsn;
 
 /// A safety margin, in microseconds, added to the longest time that PostgreSQL may take to flush an asynchronous commit.
 const FLUSH_MARGIN_US: i64 = 2_000_000;
-/// The name of the field in which a stored WAL end position holds the [`server_identity`].
+/// The name of the field that holds the [`server_identity`] in a serialized WAL end position.
 pub const SERVER: &str = "server";
 
-/// The WAL position at which the stream has caught up with what queries can see. This is the insert LSN, because an asynchronous commit
-/// is visible before it is flushed. Other WAL records may stay unflushed, but a commit is flushed within three times `wal_writer_delay`.
+/// Returns the WAL position that the replication stream must reach to include all commits now visible to queries. This is the insert LSN,
+/// because an asynchronous commit is visible before it is flushed. Other WAL records may stay unflushed, so the result also has the time
+/// by which those commits are flushed, based on three times `wal_writer_delay`.
 pub async fn end_position(catalog: &mut Catalog) -> Result<Fields> {
     let sql = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END, setting::int8 * 3000
         FROM pg_settings WHERE name = 'wal_writer_delay'";

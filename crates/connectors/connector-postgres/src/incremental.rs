@@ -220,7 +220,7 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableS
     let (definition, row_filter) = published_part(&mut session.catalog, &session.settings, &entry.id).await?;
     let table = Table::new(definition, Columns::Needed, &session.settings, &session.context)?;
     let order: Vec<usize> = match request.surrogate_key.as_deref().filter(|name| !name.is_empty()) {
-        // Sort by the unique columns after the surrogate key, whose values may repeat.
+        // Sort by the surrogate key and then by the table's unique columns, because the surrogate key's values may repeat.
         Some(name) => {
             table.column(name).map(|first| [&[first], &table.unique_columns[..]].concat()).unwrap_or_default()
         }

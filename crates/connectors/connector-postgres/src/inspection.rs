@@ -33,7 +33,7 @@ const CHECKS: [(&str, &str, &str); 5] = [
 "Rows of child tables are in the snapshot of their parent, but their changes go only to their own topics, for"),
 ];
 
-/// The findings of a validation against the server.
+/// Validates the connector's settings against the PostgreSQL server, and returns the problems found.
 pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut catalog = Catalog::new(settings.connect(false).await?);
     let setup = Setup::read(&mut catalog, settings).await?;

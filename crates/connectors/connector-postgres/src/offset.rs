@@ -1,4 +1,5 @@
-//! Debezium's offsets. Fields that start with `headwater_` are ours, and Debezium ignores them.
+//! The PostgreSQL connector's source offsets, in Debezium's format. Fields that start with `headwater_` are Headwater extensions, which
+//! Debezium ignores.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +42,7 @@ pub type RowAddress = (u32, u16);
 pub struct Position {
     /// The LSN before which every committed transaction has been sent.
     pub complete: Lsn,
-    /// Whether the LSN `complete` is the one at which a snapshot ended, with no transaction commit streamed since.
+    /// Whether this position (the LSN in the field `complete`) is the end of a snapshot, with no transaction commit streamed since.
     pub is_snapshot_end: bool,
     /// The progress within a transaction whose change events have only partly been sent; `None` between transactions.
     pub transaction: Option<Transaction>,
@@ -55,7 +56,7 @@ pub struct Transaction {
     /// The transaction's last replication message that was emitted to Kafka, with Debezium's name for its message type.
     pub last: Step,
     pub message_type: &'static str,
-    /// The events of each table so far, with `provide.transaction.metadata`.
+    /// The number of change events so far in this transaction, by table. Used for `provide.transaction.metadata`.
     pub counts: BTreeMap<String, i64>,
 }
 
@@ -78,7 +79,8 @@ impl Transaction {
         Self { xid, last: Step { lsn, rows: 0 }, message_type: "BEGIN", counts: BTreeMap::new() }
     }
 
-    /// Advances the position in the transaction to `step`. Returns false if that message was already sent before a restart.
+    /// Advances the position within the current database transaction to `step`. Returns false if the replication message at `step` was
+    /// already produced to Kafka before a restart.
     pub fn advance(&mut self, step: Step, message_type: &'static str) -> bool {
         // Treat any message after BEGIN as new, because the LSN of BEGIN can be higher than those of its subtransactions' changes.
         let is_new = self.message_type == "BEGIN" || step > self.last;

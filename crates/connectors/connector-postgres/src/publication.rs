@@ -117,7 +117,8 @@ impl Publication {
         self.delivery(table).is_some_and(|it| *it.table != table.id && settings.captures(it.table))
     }
 
-    /// Whether the table has a row filter that does not apply, because its schema is published too.
+    /// Whether PostgreSQL ignores the table's row filter in this publication, which it does if the publication also includes the table's
+    /// whole schema.
     pub fn lifts_row_filter(&self, id: &TableId) -> bool {
         self.schemas.contains_key(&*id.schema)
             && self.tables.get(&id.oid).is_some_and(|member| member.has_row_filter)
@@ -163,7 +164,8 @@ impl Publication {
     }
 }
 
-/// The table without the columns that the publication leaves out, and the condition for its published rows.
+/// Reads a table's definition, without the columns that the PostgreSQL publication omits. Also returns the publication's row filter as a
+/// SQL condition.
 pub async fn published_part(
     catalog: &mut Catalog,
     settings: &Settings,
@@ -172,7 +174,8 @@ pub async fn published_part(
     let mut definition = catalog.define(id.clone()).await?;
     let mut rows = Vec::new();
     if settings.streams() && catalog.connection.major_version() >= 15 {
-        // Query the publication's row filter and omitted columns, unless it also publishes the table's schema, lifting the filter.
+        // Query the publication's row filter and omitted columns for this table. Ignore them if the publication also includes the table's
+        // whole schema, because the filter then does not apply.
         let sql = format!(
             "SELECT pg_get_expr(prqual, prrelid), attname
              FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid JOIN pg_class c ON c.oid = prrelid

@@ -1,4 +1,5 @@
-//! Creates or repairs the publication, and sets replica identities, without breaking the application's own statements.
+//! Creates or repairs the PostgreSQL publication and sets the tables' replica identities, without causing statements of the database's
+//! other clients to fail.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +27,8 @@ pub struct Setup<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SetupPhase {
     Start,
-    /// The periodic check of a running task. It removes no table from the publication, and alters only the tables that it adds.
+    /// A running task's periodic check of the publication. It removes no table from the publication, and alters only the tables that it
+    /// adds.
     Interval,
 }
 
@@ -119,7 +121,7 @@ impl<'a> Setup<'a> {
             has_all_tables: mode == PublicationMode::AllTables,
             is_via_root: self.wants_root(),
             has_generated_columns: self.major_version >= 18,
-            // By default TRUNCATE is published but skipped, as in Debezium.
+            // As in Debezium, the publication includes TRUNCATE by default, although the connector then emits no events for it.
             operations: Vec::from_iter((!common.skipped_operations.is_set).then_some("truncate")),
             is_created_by_connector: true,
             ..Publication::default()
@@ -209,7 +211,8 @@ impl<'a> Setup<'a> {
         table_list(missing)
     }
 
-    /// Whether to publish partitions under their root. Without `publish.via.partition.root`, true if only roots are captured.
+    /// Whether changes to table partitions should be published as changes to their root table. If `publish.via.partition.root` is not
+    /// set, this is true when the connector captures root tables but no individual partitions.
     fn wants_root(&self) -> bool {
         let setting = &self.settings.config.publishes_via_root;
         if setting.is_set || self.major_version < 13 {
@@ -219,7 +222,8 @@ impl<'a> Setup<'a> {
             && self.tables.iter().flat_map(|table| &table.ancestors).any(|id| self.settings.captures(id))
     }
 
-    /// The table's planned REPLICA IDENTITY. PostgreSQL does not pass it on to partitions, so the connector does.
+    /// Returns the REPLICA IDENTITY that the table should have after setup. The connector also applies a parent table's configured
+    /// identity to its partitions, because PostgreSQL does not.
     fn identity<'t>(&'t self, table: &'t TableEntry, planned: &Publication, phase: SetupPhase) -> &'t str {
         let is_added = planned.delivery(table).is_some()
             && self.publication.as_ref().is_none_or(|it| it.delivery(table).is_none());

@@ -133,7 +133,7 @@ impl Snapshot {
         (self.catalog.connection, self.lsn)
     }
 
-    /// Fills the batch, and returns the offset after it.
+    /// Fills `batch` with the snapshot's next rows, and returns the source offset to store after them.
     pub async fn poll(&mut self, events: &mut Events, batch: &mut Batch) -> Result<Option<Fields>> {
         while !batch.is_full() && !self.is_complete {
             let Some(scan) = &self.scan else {

@@ -39,7 +39,7 @@ struct Field {
     column: usize,
     kind: Kind,
     mapper: Option<Mapper>,
-    /// The value emitted for SQL NULL. It is not null if the field is required.
+    /// The value emitted for SQL NULL: null, or for a required field the column's default or its type's zero value.
     absent: Value,
     placeholder: Option<Value>,
 }
@@ -102,8 +102,8 @@ impl Table {
         self.key.iter().flat_map(|key| &key.fields).map(|field| field.column)
     }
 
-    /// The indexes of the record value's columns that this row omits as unchanged TOAST values, each with whether its type has an
-    /// unavailable-value placeholder.
+    /// Returns the indexes of the value columns that PostgreSQL omitted from this row as unchanged TOAST values. Each comes with whether
+    /// its type can hold the unavailable-value marker.
     pub fn unchanged_columns(&self, row: &[Cell<'_>]) -> impl Iterator<Item = (usize, bool)> {
         let fields = self.value.fields.iter().filter(|field| row[field.column] == Cell::Unchanged);
         fields.map(|field| (field.column, field.placeholder.is_some()))

@@ -48,7 +48,8 @@ pub struct Task {
     /// A second replication connection that tracks the timeline if the server is a standby, whose timeline can change during streaming.
     standby: Option<Connection>,
     next_poll: Option<Instant>,
-    /// Whether the task has failed. The worker also stops a task after an outage, and the replication slot must then not be dropped.
+    /// Whether the task has failed. If so, `slot.drop.on.stop` is ignored, because the replication slot must survive when the worker
+    /// stops the task after an outage.
     has_failed: bool,
 }
 

@@ -1,4 +1,5 @@
-//! Which write-ahead log an LSN belongs to. After a failover or a restore, the same LSN can name other changes.
+//! Tracks the PostgreSQL system id and timeline that an LSN belongs to. After a failover or a restore, the same LSN can refer to
+//! different changes.
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Fields;
@@ -49,8 +50,8 @@ impl Timeline {
         self.history.iter().rfind(|(earlier, _)| *earlier < number).map(|(_, end)| *end)
     }
 
-    /// Why the server's WAL up to `lsn` differs from the WAL that the offset came from, if it does. Debezium's offsets have no system
-    /// identifier, and are accepted.
+    /// Checks whether the server's WAL up to `lsn` has diverged from the WAL that the stored offset came from, and returns the reason if
+    /// so. Offsets written by Debezium have no system identifier, and always pass.
     pub fn divergence(&self, offset: &Fields, lsn: Lsn) -> Option<String> {
         let system_id = offset.text(SYSTEM_ID)?;
         if system_id != self.system_id {

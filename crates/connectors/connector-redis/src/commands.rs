@@ -32,7 +32,8 @@ pub struct Mapping {
 type Field<'a> = (Cow<'a, [u8]>, Option<Cow<'a, [u8]>>);
 
 impl Mapping {
-    /// Any error is the record's fault. A tombstone gives no command for a stream.
+    /// Converts a record to Redis commands. An error always means that the record is invalid. When writing to a Redis stream, a tombstone
+    /// produces no command.
     pub fn commands(&self, record: &Record) -> Result<Vec<Cmd>> {
         let (key, value) = (self.key(record)?, &record.value.value);
         let command = |name| {
@@ -137,7 +138,8 @@ fn fields(value: &Value) -> Result<Vec<Field<'_>>> {
     }
 }
 
-/// Text and bytes as they are, other single values as text, and nested values as JSON.
+/// Converts a Connect value to bytes for Redis. Strings and bytes are unchanged, other scalars become text, and nested values become
+/// JSON.
 fn bytes(value: &Value) -> Result<Cow<'_, [u8]>> {
     Ok(match value {
         Value::String(text) => text.as_bytes().into(),
@@ -151,7 +153,8 @@ fn bytes(value: &Value) -> Result<Cow<'_, [u8]>> {
     })
 }
 
-/// Invalid JSON is found here, because the server's error has no code that tells it from other failures.
+/// Returns the value's bytes after checking that they are valid JSON. The check is done here, because Redis has no error code that
+/// distinguishes invalid JSON from other failures.
 fn json_text(value: &Value) -> Result<Cow<'_, [u8]>> {
     let text = bytes(value)?;
     let is_json = str::from_utf8(&text)

@@ -19,9 +19,9 @@ settings! {
         uri: Named<Option<Secret>> = string("redis.uri").high();
         /// The server's host.
         host: Named<String> = string("redis.host").default("localhost").high();
-        /// Its port.
+        /// The port of the Redis server.
         port: u16 = int("redis.port").default(6379).between(1, 65_535);
-        /// The user, with Redis's ACLs.
+        /// The user name for authenticating to a Redis server that uses ACLs.
         user: Option<String> = string("redis.username");
         /// The password.
         password: Option<Secret> = password("redis.password");
@@ -33,18 +33,18 @@ settings! {
         ca_file: Option<FilePath> = string("redis.cacert");
         /// A PEM file with the client's certificate.
         certificate_file: Option<FilePath> = string("redis.key.cert").low();
-        /// A PEM file with its private key.
+        /// A PEM file with the private key of the TLS client certificate.
         key_file: Named<Option<FilePath>> = string("redis.key.file").low();
-        /// The password of that key.
+        /// The password of the client's private key for TLS.
         key_password: Option<Secret> = password("redis.key.password").low();
         .group("Data");
-        /// What a record becomes. By default a stream entry.
+        /// The Redis data type in which each record is stored. The default is a stream entry.
         kind: Option<Kind> = string("redis.type").one_of(&["STREAM", "HASH", "STRING", "JSON"]).high();
-        /// The stream, or the first part of each key. ${topic} is the topic.
+        /// The name of the Redis stream, or the prefix of each Redis key. ${topic} is replaced with the topic's name.
         keyspace: Named<String> = string("redis.keyspace").default("${topic}");
-        /// What is between the keyspace and the record's key.
+        /// The separator between the keyspace prefix and the record's key in a Redis key.
         separator: String = string("redis.separator").default(":").low();
-        /// After how many seconds a key expires, if positive.
+        /// The time to live of each Redis key, in seconds. Keys expire only if it is positive.
         ttl_s: i32 = int(TTL).default(-1);
         /// The former name of redis.type.
         former_kind: Option<Kind> = string("redis.command")
@@ -53,11 +53,11 @@ settings! {
         /// The former name of redis.keyspace.
         former_keyspace: Named<String> = string("redis.key").low();
         .group("Writes");
-        /// Whether each batch is a transaction.
+        /// Whether each batch is written in a Redis transaction (MULTI and EXEC).
         is_transactional: bool = boolean("redis.multiexec").default(false).low();
-        /// How many replicas must acknowledge a batch.
+        /// How many Redis replicas must acknowledge each batch of writes.
         replicas: i64 = int("redis.wait.replicas").default(0).at_least(0);
-        /// How many milliseconds to wait for them.
+        /// How long to wait for Redis replicas to acknowledge a batch, in milliseconds.
         replica_timeout_ms: i64 = long("redis.wait.timeout").default(1000).at_least(0).low();
         .group("Other");
         .only("redis.cluster", "false", "the sink writes to one primary or proxy.");
@@ -69,7 +69,7 @@ settings! {
 
 pub struct Settings {
     pub server: ConnectionInfo,
-    /// The setting that names the server.
+    /// The name of the setting from which the Redis server's address was taken.
     pub address_setting: String,
     /// The TLS certificates; `None` without TLS.
     pub certificates: Option<TlsCertificates>,

@@ -1,4 +1,5 @@
-//! Commands and settings. The ignored tests need a server: `conformance/services/connectors/run redis-suite` starts one and runs them.
+//! Tests of the Redis sink's commands and settings. The ignored tests need a Redis server: `conformance/services/connectors/run
+//! redis-suite` starts one and runs them.
 
 use headwater_connect_data::{Header, Properties, Record, SchemaAndValue, Value, json};
 use headwater_connector_api::suite::{SinkFixture, check_sink};

@@ -31,7 +31,7 @@ const SERVICE: Service = Service {
     provider_prefix: "s3.credentials.provider",
     proxy_prefix: "s3.proxy",
 };
-/// Long enough for a part of the default size at 1 Mbit/s.
+/// The timeout of an S3 request, long enough to send a multipart upload part of the default size at 1 Mbit/s.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
 /// S3's limit on the parts of a multipart upload.
 const MAX_PARTS: usize = 10_000;
@@ -68,7 +68,8 @@ settings! {
         .only("directory.delim", "/", "keys are separated by slashes");
         /// Whether the bucket's name is in the path of a request, and not in the host name.
         is_path_style: bool = boolean("s3.path.style.access.enabled").default(true).low();
-        /// Only the source defines this name. For the sink, any value but true means false.
+        /// An alias of s3.path.style.access.enabled. Only the source connector declares it, so the sink does not validate it and treats
+        /// any value other than true as false.
         path_style_alias: Option<String> = external(PATH_STYLE_ALIAS);
         /// The algorithm of server-side encryption; by default the bucket's.
         encryption: Encryption = string(ENCRYPTION).low();
@@ -76,7 +77,7 @@ settings! {
         kms_key: Option<String> = string(KMS_KEY).low();
         /// Your own key for server-side encryption (SSE-C), in base64.
         customer_key: Option<Secret> = password(CUSTOMER_KEY).checked_by(check_customer_key).low();
-        /// How often a request is repeated before the task restarts.
+        /// How many times a failed S3 request is retried before the task restarts.
         max_retries: usize = int("s3.part.retries").default(3).at_least(0).low();
         /// The first pause before a request is repeated.
         backoff: Duration = long("s3.retry.backoff.ms").default(200).between(0, 10_000).low();
@@ -115,11 +116,11 @@ pub(crate) struct Upload {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Completion {
     Visible,
-    /// Neither the upload nor the object exists. The object may have been moved.
+    /// Neither the multipart upload nor its resulting S3 object exists. The object may have been moved after the upload completed.
     Missing,
-    /// The upload does not exist, and the object has another size.
+    /// The multipart upload no longer exists, and the object under its key has a different size than was uploaded.
     Replaced,
-    /// The upload exists without its parts, and the object does not.
+    /// The multipart upload still exists but has lost its parts, and the S3 object was not created.
     PartsLost,
 }
 
@@ -157,13 +158,13 @@ impl Bucket {
         store.map(Self).map_err(|error| ConnectError::config(error.to_string()).with_source(error))
     }
 
-    /// Finds wrong credentials, a wrong region and a missing bucket.
+    /// Tests access to the bucket by listing one object, which detects wrong credentials, a wrong region and a missing bucket.
     pub async fn check(config: &BucketConfig, context: &Context) -> Result<(), Problem> {
         let listed = async { Self::new(config, None, context)?.list(config.topics_dir(), 1, None).await };
         listed.await.map(drop).map_err(|error| Problem::error(NAME, format!("Check {NAME}: {error}")))
     }
 
-    /// A page of the keys below a directory, in ascending order, and the token of the next page.
+    /// Lists one page of the object keys under a directory, in ascending order. Also returns the token for the next page.
     pub async fn list(
         &self,
         directory: &str,
@@ -231,8 +232,8 @@ impl Bucket {
         let lacks_parts = connect_error(&error)
             .find_source::<ErrorCode>()
             .is_some_and(|ErrorCode(code)| code == "InvalidPart");
-        // Check whether the object exists: an earlier attempt may have succeeded, and `object_store` misreads a successful response as
-        // an error if the key contains "SlowDown".
+        // Completing the upload returned an error, but check whether the object exists anyway. An earlier attempt may have succeeded, and
+        // `object_store` mistakes a successful response for an error if the object key contains "SlowDown".
         match (self.0.head(&path).await, error) {
             (Ok(object), _) if object.size == upload.size => Ok(Completion::Visible),
             (Err(Error::NotFound { .. }), _) if lacks_parts => Ok(Completion::PartsLost),
@@ -243,7 +244,7 @@ impl Bucket {
         }
     }
 
-    /// If it fails, the parts stay until the bucket's lifecycle rule removes them.
+    /// Aborts a multipart upload. A failure is only logged; the uploaded parts then stay until the bucket's lifecycle rule removes them.
     pub async fn abort(&self, upload: &Upload) {
         tracing::info!(key = upload.key, "aborting an upload");
         if let Ok(path) = key::parse(&upload.key)

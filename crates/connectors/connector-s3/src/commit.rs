@@ -24,7 +24,7 @@ const PAGE_KEYS: usize = 1000;
 pub(crate) struct Commit {
     pub version: u32,
     pub topic_id: Option<String>,
-    /// The end offset of the previous commit, if there is one.
+    /// The first Kafka offset that this commit covers. It equals the end offset of the previous commit, if there is one.
     pub start_offset: i64,
     pub end_offset: i64,
     /// The largest record timestamp of this and earlier commits; -1 if no record had a timestamp.
@@ -101,7 +101,7 @@ impl CommitLog {
         format!("{}/{:019}-{start_offset}.json", self.directory, NINES - start_offset.unsigned_abs())
     }
 
-    /// The start offsets of at most `limit` commits that do not start before `from`, newest first.
+    /// Lists the start offsets of the S3 sink's commits that start at or after offset `from`, newest first, up to `limit` of them.
     pub async fn newest(&self, bucket: &Bucket, from: i64, limit: usize) -> Result<Vec<i64>> {
         let mut starts = self.list_until(bucket, from, limit).await?;
         starts.pop_if(|start| *start < from);

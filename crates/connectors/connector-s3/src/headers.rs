@@ -1,4 +1,5 @@
-//! A record's headers as a value: Confluent's array of `key` and `value`, with `binary` for values in base64.
+//! Represents a record's headers as one Connect value: an array of structs with `key` and `value` fields, as in Confluent's connector. A
+//! `binary` field marks base64-encoded values.
 
 use std::sync::LazyLock;
 

@@ -10,7 +10,8 @@ const MAX_KEY_BYTES: usize = 1024;
 /// The maximum bytes between two slashes of an object key. Object stores that map keys to file names, such as MinIO, have this limit.
 const MAX_SEGMENT_BYTES: usize = 255;
 
-/// Text as one segment of a key. It escapes the characters that Hive escapes, so query engines restore the text.
+/// Escapes text for use as one path segment of an S3 object key. It escapes the same characters as Hive, so that query engines can decode
+/// the text.
 pub(crate) fn escape(text: &str) -> String {
     let is_relative = matches!(text, "." | "..");
     let mut escaped = String::with_capacity(text.len());

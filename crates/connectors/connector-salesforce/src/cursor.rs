@@ -1,4 +1,4 @@
-//! Positions in an object's history, and Salesforce's formats of time.
+//! The connector's position in a Salesforce object's change history, and conversions for Salesforce's date and time formats.
 
 use std::sync::LazyLock;
 
@@ -49,7 +49,8 @@ impl Cursor {
         Self { time_ms, id: String::new() }
     }
 
-    /// The SOQL condition for records after the cursor. Its first term lets Salesforce use the index.
+    /// Builds the SOQL condition that selects the records after this cursor. It starts with a plain comparison on `time_field`, so that
+    /// Salesforce can use that field's index.
     pub(crate) fn condition(&self, time_field: &str) -> String {
         let (time, id) = (time_text(self.time_ms), &self.id);
         let ties = if id.is_empty() {

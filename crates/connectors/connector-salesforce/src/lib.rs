@@ -30,7 +30,7 @@ use session::Session;
 use settings::{INSTANCE, OBJECT, SalesforceConfig, Settings};
 use task::Task;
 
-/// The source under the name and with the settings of Confluent's polling connector.
+/// The Salesforce source connector. It has the same class name and settings as Confluent's polling connector.
 pub struct SalesforceSource;
 
 #[async_trait]

@@ -1,4 +1,4 @@
-//! An object's fields: their schema, the query for them, and their values.
+//! Builds the Connect schema and the query for a Salesforce object's fields, and converts their values.
 
 use headwater_connect_data::{ConnectError, Result, Schema, SchemaBuilder, SchemaType, Struct, Value};
 use serde::Deserialize;

@@ -1,4 +1,5 @@
-//! Requests with an access token, Salesforce's error codes, and the organization's API usage.
+//! A Salesforce API session: sends requests with an access token, interprets Salesforce's error codes, and tracks the organization's API
+//! usage.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -13,7 +14,7 @@ use serde_json::Value;
 use crate::authentication::Grant;
 use crate::settings::{DEFAULT_VERSION, FIELDS, INSTANCE, SalesforceConfig};
 
-/// Salesforce limits the URI and the headers together to 16,384 bytes.
+/// The maximum length of a request URL. Salesforce limits the URI and the headers together to 16,384 bytes.
 const MAX_URL_BYTES: usize = 15_000;
 /// The size limit of a Salesforce response, which fits the maximum of 600,000 entries from the deleted records log.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
@@ -90,12 +91,13 @@ impl Session {
         Ok(())
     }
 
-    /// The path of a resource of this API version.
+    /// Returns the URL path of a Salesforce REST resource, for the session's API version.
     pub(crate) fn path(&self, resource: &str) -> String {
         format!("{}/{resource}", self.root)
     }
 
-    /// Returns the response whatever its status is. An expired token is replaced once.
+    /// Sends a GET request to Salesforce and returns the response, whatever its status. After HTTP 401, it gets a new access token and
+    /// retries once.
     pub(crate) async fn get(&mut self, path: &str, query: &[(&str, &str)]) -> Result<Response> {
         if self.access.is_none() {
             self.authenticate().await?;
@@ -118,7 +120,8 @@ impl Session {
 
     async fn get_once(&self, path: &str, query: &[(&str, &str)]) -> Result<Response> {
         let access = self.access.as_ref().expect("the caller has authenticated");
-        // Only the path is set, so that a `nextRecordsUrl` cannot send the token elsewhere.
+        // Keep the Salesforce instance's host and replace only the path, so that a `nextRecordsUrl` in a response cannot send the access
+        // token to another host.
         let mut url = access.instance.clone();
         url.set_path(path);
         if !query.is_empty() {
@@ -140,7 +143,8 @@ fn proxy(config: &SalesforceConfig) -> Result<Option<Proxy>> {
     Ok(Some(Proxy::new(url, config.proxy_user.as_deref(), &config.proxy_password)))
 }
 
-/// Parses `api-usage=25/5000; per-app-api-usage=17/250(appName=sample)`.
+/// Extracts the number of API calls used and their limit from a Salesforce header such as `api-usage=25/5000;
+/// per-app-api-usage=17/250(appName=sample)`.
 fn api_usage(header: &str) -> Option<(i64, i64)> {
     let (used, limit) =
         header.split([';', ',']).find_map(|part| part.trim().strip_prefix("api-usage="))?.split_once('/')?;
@@ -155,7 +159,7 @@ pub(crate) fn error_code(response: &Response) -> String {
     body.and_then(|body| Some(body[0]["errorCode"].as_str()?.to_owned())).unwrap_or_default()
 }
 
-/// The body of a successful response.
+/// Parses the JSON body of a Salesforce response, or converts an error response to an error.
 pub(crate) fn parse<T: DeserializeOwned>(response: Response) -> Result<T> {
     if RETRIABLE_CODES.contains(&&*error_code(&response)) {
         return Err(ConnectError::retriable(response.error().message()));

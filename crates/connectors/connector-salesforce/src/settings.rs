@@ -20,7 +20,7 @@ fn require(holds: bool, otherwise: &str) -> Result<(), String> {
     if holds { Ok(()) } else { Err(otherwise.to_owned()) }
 }
 
-/// Names become part of URLs and queries.
+/// Checks that a Salesforce API name has only letters, digits and `_`, because it is inserted into URLs and queries.
 fn check_name(text: &str) -> Result<(), String> {
     let is_name = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
     require(is_name, "it must be an API name, such as Account or Order__c")
@@ -47,20 +47,21 @@ settings! {
         .group("Records");
         /// The API name of the object to read.
         object: String = string(OBJECT).required().checked_by(check_name);
-        /// It can have ${_ObjectType}.
+        /// The topic to write to. ${_ObjectType} in it is replaced with the name of the Salesforce object.
         topic: String = string("kafka.topic").required().non_empty();
         /// Whether the topic's name is changed to lower case.
         lowercases_topic: bool = boolean("kafka.topic.lowercase").default(true).low();
         /// The fields to read; by default all.
         fields: Vec<String> = list(FIELDS);
-        /// Only records that were created on or after this day.
+        /// Only Salesforce records that were created on or after this date are read.
         created_since: String = string("salesforce.since").checked_by(check_date);
-        /// A round takes at least three API requests.
+        /// The interval between polls of Salesforce, in milliseconds. Each poll uses at least three API requests.
         interval: Duration = long("poll.interval.ms").default(300_000).at_least(1);
-        /// Records of transactions that are open for longer can be missed; by default no limit.
+        /// The maximum time in milliseconds to wait for open Salesforce transactions. Records of transactions that stay open for longer
+        /// can be missed. By default there is no limit.
         max_wait_ms: Option<i64> = long(MAX_WAIT).at_least(0).low();
         .group("Authentication");
-        /// The server that issues tokens.
+        /// The URL of the Salesforce server that issues OAuth access tokens.
         instance: String = string(INSTANCE)
             .default("https://login.salesforce.com")
             .checked_by(check_url)
@@ -71,15 +72,16 @@ settings! {
         client_id: Named<Option<Secret>> = password("salesforce.consumer.key").required();
         /// The app's secret, for PASSWORD and CLIENT_CREDENTIALS.
         client_secret: Named<Option<Secret>> = password("salesforce.consumer.secret").high();
-        /// The user, for PASSWORD and JWT_BEARER.
+        /// The Salesforce user name, for the PASSWORD and JWT_BEARER grant types.
         user: Named<Option<String>> = string("salesforce.username");
         /// The user's password.
         password: Named<Option<Secret>> = password("salesforce.password");
         /// The user's security token.
         security_token: Secret = password("salesforce.password.token");
-        /// JKS, PKCS12 or PEM, with an RSA key and its certificate.
+        /// The path of the key store for JWT authentication, in JKS, PKCS12 or PEM format. It must contain an RSA key and its
+        /// certificate.
         key_store: Named<Option<FilePath>> = string("salesforce.jwt.keystore.path");
-        /// The password of that store.
+        /// The password of the key store in salesforce.jwt.keystore.path.
         key_store_password: Option<Secret> = password("salesforce.jwt.keystore.password");
         .group("Connection");
         /// The version of the REST API.
@@ -87,7 +89,7 @@ settings! {
             .default(format!("{DEFAULT_VERSION:.1}"))
             .checked_by(check_version)
             .low();
-        /// It pauses above this share of the organization's daily requests.
+        /// The connector pauses when the Salesforce organization has used more than this percentage of its daily API request limit.
         max_usage_percent: i64 = int(MAX_USAGE).default(90).between(1, 100);
         /// The time limit for connecting, in milliseconds.
         connect_timeout: Duration = int("connection.timeout").default(30_000).at_least(1).low();
@@ -95,9 +97,9 @@ settings! {
         proxy: Named<Option<String>> = string("http.proxy").low();
         /// The user for the proxy's basic authentication.
         proxy_user: Option<String> = string("http.proxy.user").low();
-        /// That user's password.
+        /// The password of the HTTP proxy user.
         proxy_password: Secret = password("http.proxy.password").low();
-        /// With either value, a user authenticates by BASIC.
+        /// The proxy authentication scheme, NONE or BASIC. It has no effect: basic authentication is used whenever a proxy user is set.
         _proxy_scheme: String = string("http.proxy.auth.scheme")
             .default("NONE")
             .one_of(&["NONE", "BASIC"])

@@ -1,4 +1,4 @@
-//! The Salesforce source task. It runs each polling round in steps of at most one batch.
+//! The Salesforce source task. It polls Salesforce for changes in steps, each of which returns at most one batch of records.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
@@ -27,10 +27,10 @@ const FIRST_SPAN_MS: i64 = 60 * MINUTE_MS;
 const WARNING_LAG_MS: i64 = 60 * MINUTE_MS;
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(300);
-/// 2000-01-01, used as the start of the first query's time range when that range must be split in half, because the query itself has no
-/// lower bound.
+/// 2000-01-01, in milliseconds since 1970. The first Salesforce query has no lower time bound, so this date serves as one if the query's
+/// time range must be split in half.
 const EARLIEST_MS: i64 = 946_684_800_000;
-/// The precision of `SystemModstamp`.
+/// One second in milliseconds, which is the precision of Salesforce's `SystemModstamp` field.
 const SECOND_MS: i64 = 1000;
 
 /// The response of sObject Get Deleted.
@@ -49,7 +49,7 @@ struct DeletedRecord {
     deleted_date: String,
 }
 
-/// The response of QueryAll.
+/// One page of results from Salesforce's QueryAll API.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Page {
@@ -64,7 +64,7 @@ struct Round {
     end_ms: i64,
     /// The deleted Salesforce records that this polling round has yet to emit, in order; `None` once all are emitted.
     deletes: Option<std::vec::IntoIter<Cursor>>,
-    /// The end of the current query's range; at most `end_ms`.
+    /// The end of the time range that the current Salesforce query covers; at most `end_ms`.
     query_end_ms: i64,
     next_page: Option<String>,
     rows_read: u64,

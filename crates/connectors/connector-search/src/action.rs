@@ -48,7 +48,8 @@ pub(crate) struct Action {
     pub lines: Vec<u8>,
 }
 
-/// The name of a topic's index. After transforms a topic can be any text, which must not name several indexes.
+/// Returns the name of the search index for a topic. Fails unless it is a single valid index name, because transforms can set a record's
+/// topic to any text.
 pub(crate) fn index_name(settings: &Settings, topic: &str) -> Result<String> {
     let name = match &settings.data_stream {
         Some(stream) => stream.name.replace("${topic}", topic),
@@ -65,7 +66,7 @@ pub(crate) fn index_name(settings: &Settings, topic: &str) -> Result<String> {
     Ok(name)
 }
 
-/// Whether the documents of this topic have offsets as their versions.
+/// Whether each record's Kafka offset is used as its document's version number for this topic.
 pub(crate) fn is_versioned_by_offset(settings: &Settings, topic: &str) -> bool {
     is_versioned(settings, topic) && settings.version_header.is_none()
 }

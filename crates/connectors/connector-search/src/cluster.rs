@@ -1,4 +1,4 @@
-//! Authenticated requests to whichever node responds.
+//! Sends authenticated HTTP requests to the search cluster, using whichever of its nodes responds.
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Context;

@@ -88,7 +88,7 @@ fn write_list<T>(
     Ok(())
 }
 
-/// The mapping of a field with this schema. The entries of a map are left to dynamic mapping.
+/// Derives the Elasticsearch or OpenSearch field mapping for a Connect schema. Map entries are left to the server's dynamic mapping.
 pub(crate) fn mapping(schema: &Schema) -> serde_json::Value {
     let field_type = match (schema.logical(), schema.schema_type()) {
         (Some(Logical::Date | Logical::Timestamp), _) => "date",

@@ -52,7 +52,8 @@ impl Epoch {
         (self.number << OFFSET_BITS).saturating_add(offset)
     }
 
-    /// The Kafka offset encoded in a document version; `None` if the version has another epoch or may come from another writer.
+    /// Extracts the Kafka offset from a search document's version, which encodes an epoch number and an offset. Returns `None` if the
+    /// version has a different epoch or may have been set by another writer.
     pub(crate) fn own_offset(self, version: i64) -> Option<i64> {
         (version >> OFFSET_BITS == self.number && !self.is_inherited).then(|| version - self.version(0))
     }
@@ -68,8 +69,8 @@ pub(crate) struct Indexes {
 
 impl Indexes {
     pub(crate) fn set_topic(&mut self, topic: TopicInfo) {
-        // Drop the topic's cached target indexes even if the topic is unchanged, because another task may have raised an index's document
-        // version epoch.
+        // Drop the topic's cached search indexes even if the topic is unchanged. Another task may have raised an index's epoch, a counter
+        // that is part of its document versions.
         self.targets.retain(|(consumed, _), _| **consumed != *topic.name);
         self.topics.insert(topic.name.clone(), topic);
     }
@@ -154,8 +155,8 @@ impl Indexes {
     }
 }
 
-/// Creates a missing index, and adds `mapping` to one without fields. Returns the mappings by concrete index, of which an alias has
-/// several; `None` if the user lacks a privilege.
+/// Creates the search index if it is missing, and applies `mapping` if it has no fields yet. Returns the mappings by index name, because
+/// `index` may be an alias for several. Returns `None` if the user lacks a required privilege.
 async fn open(cluster: &mut Cluster, index: &str, mapping: Option<Value>) -> Result<Option<Value>> {
     let mut response = cluster.send(Method::GET, &[index, "_mapping"], None).await?;
     if response.status == StatusCode::NOT_FOUND {
@@ -191,7 +192,8 @@ fn newest(mappings: &Value) -> Option<(&String, &Value)> {
     concrete(mappings).max_by_key(|(_, mapping)| mapping["_meta"][META]["epoch"].as_i64())
 }
 
-/// Stores the epoch in the index's `_meta`. The request replaces all of `_meta`, so it includes the other entries.
+/// Stores the search index's epoch, a counter that is part of its document versions, in the `_meta` of its mapping. The request replaces
+/// all of `_meta`, so it repeats the other entries.
 async fn store(
     cluster: &mut Cluster,
     index: &str,

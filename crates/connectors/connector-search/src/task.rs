@@ -1,4 +1,5 @@
-//! Sends bulk requests and judges each item of their responses, which have the status 200 even if every item has failed.
+//! The search sink's task. It sends bulk requests and checks the result of each item, because a bulk response has HTTP status 200 even if
+//! every item has failed.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -22,7 +23,8 @@ enum Remainder<'a> {
     /// The server rejected the whole bulk request, because of its size or of one document operation in it. A request with several
     /// operations is split and retried.
     Refused(ConnectError),
-    /// An index's document version epoch was raised, so the records from this position in the batch must be resent with new versions.
+    /// The sink has moved to a higher range of document versions (a new epoch) for a search index. The records from this position in the
+    /// batch must be resent with the new versions.
     NewEpoch(usize),
     Retry {
         actions: Vec<&'a Action>,
@@ -121,7 +123,7 @@ impl Task {
         }
     }
 
-    /// Counts a record that is not written in the gauge `counter`.
+    /// Handles a record that cannot be indexed according to `on_error`, and counts it in the gauge named `counter`.
     fn skip(
         &self,
         on_error: OnError,
@@ -139,8 +141,8 @@ impl Task {
         Ok(())
     }
 
-    /// Sends the actions in bulk requests. Returns the index of the first unfinished record, if it and all later ones must be written
-    /// again.
+    /// Sends document operations to the search server in bulk requests. If a record and all later ones must be written again, returns
+    /// that record's position in the batch.
     async fn write(&mut self, actions: &[Action], put: &mut PutContext) -> Result<Option<usize>> {
         // A stack of pending bulk requests: the last one is sent next.
         let mut requests = vec![Vec::from_iter(actions)];

@@ -12,7 +12,7 @@ pub static CONNECTORS: &[Plugin] = &[
     Plugin::Sink(&headwater_connector_files::FileStreamSink),
     Plugin::Source(&headwater_connector_files::DirectorySource),
 
-    // PostgreSQL change capture.
+    // The change data capture (CDC) connector for PostgreSQL.
     Plugin::Source(&headwater_connector_postgres::PostgresConnector),
 
     // JDBC connectors for SQL databases, and the source connector for transactional outbox tables.
@@ -37,13 +37,13 @@ pub static CONNECTORS: &[Plugin] = &[
     Plugin::Sink(&headwater_connector_search::ELASTICSEARCH_SINK),
     Plugin::Sink(&headwater_connector_search::OPENSEARCH_SINK),
 
-    // S3.
+    // The connectors for Amazon S3.
     #[cfg(feature = "aws")]
     Plugin::Sink(&headwater_connector_s3::S3Sink),
     #[cfg(feature = "aws")]
     Plugin::Source(&headwater_connector_s3::S3Source),
 
-    // HTTP.
+    // The HTTP sink and source connectors.
     Plugin::Sink(&headwater_connector_http::HttpSink),
     Plugin::Source(&headwater_connector_http::HttpSource),
 

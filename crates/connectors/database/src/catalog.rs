@@ -171,7 +171,8 @@ impl Connection {
         Ok(indexes.map(|index| index.iter().map(column).collect()).collect())
     }
 
-    /// The users' tables or views, with their schemas, in order. For MySQL, those of the URL's database if it names one.
+    /// Returns the sorted, schema-qualified names of the non-system tables, or of the views if `views` is set. On MySQL, only the URL's
+    /// database is listed if the URL names one.
     ///
     /// # Errors
     /// A catalog query fails.
@@ -204,7 +205,7 @@ impl Connection {
     }
 }
 
-/// For each column: its name, and whether it is NOT NULL, in the primary key, and generated.
+/// Builds the catalog query that returns each column's name, and whether the column is NOT NULL, part of the primary key, or generated.
 fn attributes_query(dialect: Dialect, table: &TableName) -> String {
     let literal = |text: &str| dialect.literal(&text.into());
     let name = literal(&table.name);

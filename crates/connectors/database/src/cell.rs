@@ -68,7 +68,7 @@ impl Cell {
         }
     }
 
-    /// About the bytes that the value takes in a request.
+    /// The approximate size of the value in a database request, in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         match self {

@@ -1,4 +1,4 @@
-//! One interface to the three drivers.
+//! A common connection interface over the PostgreSQL, MySQL and SQLite drivers.
 
 use headwater_macros::boxed;
 
@@ -18,7 +18,7 @@ enum Driver {
 
 // Every fallible method returns the database's errors.
 impl Connection {
-    /// Connects. A SQLite file must exist.
+    /// Connects to the database. A SQLite database file must already exist.
     pub async fn open(database: &Database) -> Result<Self> {
         Self::connect(database, false).await
     }

@@ -30,7 +30,7 @@ impl Dialect {
         }
     }
 
-    /// A quoted identifier.
+    /// Quotes an identifier for use in this dialect's SQL.
     #[must_use]
     pub fn quote(self, name: &str) -> String {
         match self {
@@ -49,7 +49,7 @@ impl Dialect {
         }
     }
 
-    /// Checks that the database stores this identifier as it is.
+    /// Checks that the database would accept this identifier without truncating or otherwise changing it.
     ///
     /// # Errors
     /// The name is empty, has a NUL or is too long; PostgreSQL would silently shorten it.

@@ -43,7 +43,7 @@ impl Error {
         Self::new(ErrorKind::Outage, message)
     }
 
-    /// A row that cannot be written.
+    /// Creates the error for a row that cannot be written to the database.
     pub fn bad_row(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::BadRow, message)
     }
@@ -77,7 +77,7 @@ impl Error {
         }
     }
 
-    /// The same error, with the operation that failed before its message.
+    /// Prefixes the error message with the operation that failed.
     #[must_use]
     pub fn context(self, operation: impl fmt::Display) -> Self {
         Self(self.0.context(operation))

@@ -15,7 +15,7 @@ use crate::{
     Address, Cell, Column, ColumnType, Error, Password, Result, Row, ServerSettings, TlsMode, TlsSettings,
 };
 
-/// The character set of binary strings, and of numbers and times.
+/// MySQL's id for the `binary` character set, which it reports for binary string, numeric and temporal columns.
 const BINARY: u16 = 63;
 
 /// Prepared statements kept per session.
@@ -59,8 +59,8 @@ impl Session {
     }
 }
 
-/// The driver's connection, with the session settings of [`crate::Connection`]. It accepts packets of any size that the protocol
-/// allows, because an event of the binary log can exceed the server's `max_allowed_packet`.
+/// Opens a raw MySQL driver connection with the same session settings as [`crate::Connection`]. It accepts packets of any size that the
+/// protocol allows, because a binlog event can exceed the server's `max_allowed_packet`.
 #[boxed(Send)]
 pub async fn connect(settings: &ServerSettings) -> Result<Conn> {
     const MAX_PACKET_BYTES: usize = 1 << 30;

@@ -169,9 +169,10 @@ pub struct TlsSettings {
     pub root_certificates: Option<PathBuf>,
     /// The password of `root_certificates`, if that is a JKS or PKCS12 store.
     pub root_password: Option<Password>,
-    /// The client's certificate in PEM. For MySQL also a key store, without `key`.
+    /// The path of the client certificate in PEM format. For MySQL it may instead be a key store, in which case `key` is not set.
     pub certificate: Option<PathBuf>,
-    /// The client's key in PEM. For PostgreSQL also PKCS #8 in DER, or PKCS #12 without `certificate`.
+    /// The file with the client's private key, in PEM format. For PostgreSQL it can also be DER-encoded PKCS #8, or PKCS #12 if
+    /// `certificate` is not set.
     pub key: Option<PathBuf>,
     /// The password of the key.
     pub key_password: Option<Password>,

@@ -14,7 +14,7 @@ use crate::{Cell, Column, ColumnType, Error, Result, Row};
 /// How long a statement waits for another connection's lock.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Rows that a cursor's thread hands over at once.
+/// The maximum number of rows that a cursor's background thread passes to the reader at a time.
 const CHUNK_ROWS: usize = 256;
 
 pub(crate) struct Session(Arc<Mutex<rusqlite::Connection>>);

@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 
 use crate::{Connection, Database, Dialect};
 
-/// The JDBC URLs of servers, separated by spaces. `conformance/services/jdbc/run` starts them and sets it.
+/// The environment variable with the JDBC URLs of the test database servers, separated by spaces. `conformance/services/jdbc/run` starts
+/// the servers and sets the variable.
 const SERVERS: &str = "HEADWATER_TEST_DATABASES";
 
 /// A database and a session with it. Its methods panic on errors.
@@ -18,8 +19,8 @@ pub struct TestDatabase {
 }
 
 impl TestDatabase {
-    /// A new SQLite database in `directory`, and the servers that the environment names. The servers are shared, so each test has
-    /// tables of its own; the table `table` is dropped.
+    /// Returns the databases to test against: a new SQLite database in `directory`, and the servers listed in the environment variable
+    /// `HEADWATER_TEST_DATABASES`. Tests share those servers, so each uses its own `table`, which is dropped first.
     pub async fn all(directory: &str, table: &str) -> Vec<Self> {
         let path = PathBuf::from(directory).join(format!("{}.db", table.replace('?', "_")));
         if path.exists() {

@@ -69,8 +69,9 @@ impl Bucket {
     pub(crate) async fn complete_upload(&self, key: &str, upload: String, tags: Vec<String>) -> Result<()> {
         let (path, parts) = (path(key)?, tags.into_iter().map(|content_id| PartId { content_id }).collect());
         let Err(error) = self.client.complete_multipart(&path, &upload, parts).await else { return Ok(()) };
-        // Succeed if the object exists: the response may have been lost, or `object_store` mistook "SlowDown" or "InternalError" in the
-        // topic name for an error. The broker's read-back check catches a wrong object from an earlier upload.
+        // Despite the error, succeed if the object exists: the response may have been lost, or the `object_store` crate mistook
+        // "SlowDown" or "InternalError" in the topic name for an error. The broker reads the object back, which detects a wrong one from
+        // an earlier upload.
         self.client.head(&path).await.map(drop).map_err(|_| failed(error))
     }
 

@@ -20,9 +20,10 @@ const SERVICE: Service = Service {
     provider_prefix: "aws.credentials.provider",
     proxy_prefix: "s3.proxy",
 };
-/// Ends a request whose caller has no shorter limit, such as one page of a listing.
+/// The timeout for a single S3 request, such as for one page of an object listing. Callers may apply a shorter one.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
-/// Enough that a single 503 does not restart a segment's upload. The broker retries after longer outages.
+/// The maximum number of retries of one S3 request, so that a single HTTP 503 does not restart a segment's upload. After a longer outage,
+/// the broker retries the whole operation.
 const MAX_RETRIES: usize = 3;
 
 fn boolean(settings: &Properties, name: &str) -> Result<Option<bool>> {
@@ -72,7 +73,7 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
         connect(&settings).and_then(|aws| if is_amazon(&aws) { Err(error) } else { Ok(aws) })
     })?;
     let virtual_host = aws.endpoint().replacen("://", &format!("://{name}."), 1);
-    // As in AWS's SDKs, an IP address, or a name that is not one DNS label, implies the path style.
+    // As AWS's SDKs do, use path-style S3 URLs if the endpoint is an IP address or the bucket name is not a single DNS label.
     let is_path_style = boolean(settings, "s3.path.style.access.enabled")?.unwrap_or(!is_amazon(&aws))
         || name.contains(|it: char| matches!(it, '.' | '_' | 'A'..='Z'))
         || parse_url(&virtual_host).is_err();

@@ -51,7 +51,8 @@ impl S3Store {
     pub fn new(runtime: &Runtime, settings: &BTreeMap<String, String>, prefix: &str) -> Result<Self, String> {
         let mut workers = Vec::new();
         for _ in 0..runtime.cores().div_ceil(2).clamp(1, MAX_THREADS) {
-            // Replace "worker" in errors about regions and credentials, because the messages are shared with Kafka Connect.
+            // Replace "worker" with "process" in errors about regions and credentials, because those messages were written for Kafka
+            // Connect.
             let bucket =
                 config::open(settings).map_err(|error| error.message().replace("worker", "process"))?;
             let worker = Worker::start(runtime).map_err(|error| format!("cannot start a thread: {error}"))?;

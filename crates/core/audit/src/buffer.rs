@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::{Category, Event, Outcome, PARTITIONS};
 
-/// How long repetitions of an event are counted before the count is written.
+/// The period during which repeats of an audit event are only counted. The count is written to the audit log when the period ends.
 const REPEAT_WINDOW_MS: u64 = 60_000;
-/// The minimum time between two reports of omitted events.
+/// The minimum interval between reports that audit events were dropped.
 const OMISSION_INTERVAL_MS: u64 = 1_000;
-/// A burst may use as many events as the rate limit allows in this time.
+/// The burst capacity of the audit event rate limiter, expressed as this many milliseconds' worth of events.
 const BURST_MS: u64 = 100_000;
-/// The limits on queued and repeating events for each audit topic partition.
+/// For each audit topic partition, the maximum number of queued events, and of distinct events whose repetitions are being counted.
 const MAX_QUEUED: usize = 5_000;
 const MAX_REPEATING: usize = 1_000;
 /// The maximum events per batch, so that a batch stays below 1 MiB even if JSON escapes every character.
@@ -42,7 +42,7 @@ struct Partition {
     /// over time.
     debt: u64,
     charged_ms: u64,
-    /// The repetition counts, keyed by the event without its time.
+    /// How often each audit event has been repeated. Events that differ only in their timestamp count as the same.
     repeating: BTreeMap<Event, Repetitions>,
     /// The pending audit event that reports that other events were dropped.
     omission: Option<Event>,
@@ -84,7 +84,8 @@ impl Buffer {
         partition.queue.push_back(event);
     }
 
-    /// Queues the repetition and omission counts that are due. At shutdown, `u64::MAX` makes all of them due.
+    /// Queues the summary events that are due at `now_ms`, which report how many audit events were repeated or omitted. At shutdown, pass
+    /// `u64::MAX` to queue all of them.
     pub fn advance(&mut self, now_ms: u64) {
         self.partitions.iter_mut().for_each(|partition| partition.advance(now_ms));
     }
@@ -116,7 +117,7 @@ impl Buffer {
         }
     }
 
-    /// Removes all events, at a shutdown that could not write them.
+    /// Removes and returns all buffered audit events. Used at shutdown for the events that could not be written.
     pub fn drain(&mut self) -> Vec<Event> {
         self.advance(u64::MAX);
         self.partitions.iter_mut().flat_map(|it| it.queue.drain(..).chain(it.omission.take())).collect()

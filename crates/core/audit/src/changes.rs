@@ -13,13 +13,13 @@ const MAX_CHANGES: usize = 10_000;
 
 /// One audited change in a request: the affected resource and the details of the change.
 pub(crate) struct Change {
-    /// Identifies the change's result in the response.
+    /// The key that matches this requested change to its result in the Kafka response.
     pub key: String,
     pub resource: String,
     pub detail: String,
 }
 
-/// The first [`MAX_CHANGES`] changes of a request, and the number of the others.
+/// The changes that one request asks for, for the audit log. Only the first [`MAX_CHANGES`] are listed; the rest are counted.
 #[derive(Default)]
 pub(crate) struct ChangeList {
     listed: Vec<Change>,
@@ -101,7 +101,8 @@ impl Changes {
         Some(Self { api: R::API, version, changes: request.changes(), read_results: read_results::<R> })
     }
 
-    /// One event for each change. `response` is the whole frame; without it the outcomes are unknown.
+    /// Creates one audit event for each change in the request. The outcomes are read from the complete `response` frame, and are unknown
+    /// without it.
     pub fn into_events(self, response: Option<&[u8]>) -> impl Iterator<Item = Event> + use<> {
         let results = response.and_then(|frame| (self.read_results)(frame, self.version, &self.changes));
         let action = self.api.row().name;

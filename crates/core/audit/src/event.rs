@@ -51,7 +51,7 @@ pub struct Event {
     pub client: String,
     /// `broker`, or the name of a service.
     pub source: String,
-    /// The node id, or the address of the services.
+    /// The process that recorded the event: a node's id, or the address of the process that hosts the HTTP services.
     pub instance: String,
     /// The number of occurrences that this event reports.
     pub count: u64,

@@ -9,7 +9,7 @@ use headwater_protocol::messages::write_txn_markers_request::WriteTxnMarkersRequ
 use crate::changes::{Audited, Change, ChangeList, Changes, Results};
 use crate::requests::{change, of_group, partition};
 
-/// The start of the default client id of Java's admin client, and of our tools.
+/// The prefix of the default client id that Java's admin client and Headwater's tools use.
 const ADMIN_CLIENT: &str = "adminclient-";
 /// The client id suffix of transaction coordinators. Their WriteTxnMarkers requests are not audited.
 const COORDINATOR: &str = "-txn-marker-sender";

@@ -69,7 +69,7 @@ impl ConnectError {
         Self { message: format!("{context}: {}", self.message).into(), ..self }
     }
 
-    /// The same message and source with another kind.
+    /// Changes the error's kind, keeping its message and underlying cause.
     pub fn with_kind(self, kind: ErrorKind) -> Self {
         Self { kind, ..self }
     }

@@ -42,7 +42,8 @@ pub struct Plugin<T: ?Sized> {
 }
 
 impl<T: ?Sized> Plugin<T> {
-    /// Creates an instance from its settings, without their prefix.
+    /// Creates an instance of the plugin. The names in `settings` must already have the plugin's prefix, such as `value.converter.`,
+    /// removed.
     pub fn create(&self, settings: &Properties) -> Result<Box<T>> {
         (self.create)(settings)
     }

@@ -19,7 +19,7 @@ settings! {
 
 settings! {
     struct TopicConfig {
-        /// A regular expression for the whole topic name.
+        /// A regular expression that must match the whole topic name.
         pattern: Regex = string("pattern").required();
     }
 }

@@ -43,7 +43,7 @@ impl SchemaType {
         !matches!(self, Self::Array | Self::Map | Self::Struct)
     }
 
-    /// The name of Java's constant, such as `INT32`.
+    /// The type's name in Kafka Connect's `Schema.Type` enum, such as `INT32`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Int8 => "INT8",
@@ -132,7 +132,7 @@ impl Built {
     }
 }
 
-/// Builds a [`Schema`]; it is required unless made optional.
+/// Builds a [`Schema`]. The schema does not allow null unless it is marked as optional.
 #[derive(Debug, Clone, PartialEq)]
 #[must_use]
 pub struct SchemaBuilder {

@@ -61,7 +61,7 @@ impl<T: Into<Value>> From<Option<T>> for Value {
 }
 
 impl Value {
-    /// A map in which a repeated key keeps its first position and gets its last value.
+    /// Creates a map value from `entries`. A repeated key keeps its first position and gets its last value.
     pub fn map(entries: Vec<(Value, Value)>) -> Self {
         const MAX_COMPARED_IN_PAIRS: usize = 32;
         let is_new = |(index, (key, _)): (usize, &(Value, Value))| {
@@ -95,7 +95,7 @@ impl Value {
         if let Self::Boolean(value) = self { Some(*value) } else { None }
     }
 
-    /// An integer of any width.
+    /// Returns the value as an `i64` if it is an integer of any width.
     pub fn as_i64(&self) -> Option<i64> {
         match *self {
             Self::Int8(value) => Some(value.into()),
@@ -120,7 +120,7 @@ impl Value {
         }
     }
 
-    /// A struct's field, without its default, or the entry of a map with string keys.
+    /// Looks up `name` in a struct or in a map with string keys. A struct field's default value is not applied.
     pub fn get(&self, name: &str) -> Option<&Value> {
         match self {
             Self::Struct(value) => value.get(name),
@@ -161,7 +161,7 @@ impl Value {
         }
     }
 
-    /// Whether the variant is the one that `schema` describes. Items and fields are not examined.
+    /// Whether the value's top-level type matches `schema`. Nested items and fields are not checked.
     pub fn has_type_of(&self, schema: &Schema) -> bool {
         match (self, schema.logical()) {
             (Self::Decimal(_), Some(Logical::Decimal { .. }))
@@ -201,7 +201,7 @@ impl Value {
         }
     }
 
-    /// The schema's default value in place of null.
+    /// Returns this value, or the schema's default if this value is null and the schema has one.
     pub fn or_default<'a>(&'a self, schema: &'a Schema) -> &'a Value {
         if self.is_null() { schema.default_value().unwrap_or(self) } else { self }
     }
@@ -246,8 +246,8 @@ impl Struct {
         &self.schema
     }
 
-    /// Whether `schema` has this struct's fields. Only fields are compared, because a default value cannot refer to the schema that
-    /// holds it.
+    /// Whether `schema` has the same fields as this struct's schema. The schemas need not be equal, because a struct that is the default
+    /// value of `schema` cannot itself refer to `schema`.
     pub fn has_fields_of(&self, schema: &Schema) -> bool {
         self.schema.is_same(schema) || self.schema.fields() == schema.fields()
     }
@@ -268,7 +268,7 @@ impl Struct {
         self.schema.fields().iter().zip(&self.values)
     }
 
-    /// The stored value, which may be null although the field has a default; none if there is no such field.
+    /// Returns the value of a struct's field, or `None` if there is no such field. A null value is not replaced by the field's default.
     pub fn get(&self, name: &str) -> Option<&Value> {
         self.schema.field_index(name).map(|index| &self.values[index])
     }

@@ -108,7 +108,7 @@ impl Controller {
         self.before_transaction.as_ref().map(|(offset, state)| (*offset, &**state))
     }
 
-    /// The activation records, and a message to log.
+    /// Generates the metadata records that a controller writes when it becomes active, and a log message that describes them.
     pub(crate) fn activate(&self, bootstrap: &Bootstrap) -> Decision<String> {
         let open = self.open_transaction();
         // If a metadata transaction is open, use the `metadata.version` from before it, because activation aborts that transaction.

@@ -9,7 +9,7 @@ use headwater_protocol::metadata::producer_ids_record::ProducerIdsRecord;
 use crate::decision::Decision;
 use crate::state::Controller;
 
-/// Producer ids of one block (`ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).
+/// The number of producer ids that are allocated to a broker at a time (`ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).
 const BLOCK: i32 = 1_000;
 
 impl Controller {

@@ -29,7 +29,8 @@ use crate::state::Controller;
 
 /// A broker epoch that disables the epoch check.
 const ANY_EPOCH: i64 = -1;
-/// A broker sends this as its own epoch to leave the ISR. Apache Kafka rejects such a request and changes nothing.
+/// The sentinel that a broker sends as its broker epoch in AlterPartition to ask for its removal from the ISR. Apache Kafka rejects such
+/// a request and changes nothing.
 pub const LEAVING_EPOCH: i64 = -2;
 
 impl Controller {

@@ -106,7 +106,7 @@ impl Controller {
         let removing = without(&partition.replicas, target);
         let adding = without(target, &partition.replicas);
         change = change.target_replicas([target, &removing].concat());
-        // As in Kafka, an empty list keeps the adding or removing replicas of an earlier reassignment.
+        // As in Kafka, if this reassignment adds or removes no replicas, keep the corresponding list from the earlier reassignment.
         if !removing.is_empty() {
             change = change.target_removing(removing);
         }

@@ -140,7 +140,7 @@ fn check_upsertion(upsertion: &ScramCredentialUpsertion) -> Result<(), ApiError>
     Ok(())
 }
 
-/// The stored credential, which is enough to verify a client but not to authenticate as one.
+/// Builds the metadata record for a SCRAM credential. Its contents are enough to verify a client, but not to authenticate as that client.
 fn record(upsertion: &ScramCredentialUpsertion) -> Option<UserScramCredentialRecord> {
     let mechanism = SaslMechanism::of_scram_type(upsertion.mechanism)?;
     let credential = scram::credential(

@@ -7,7 +7,7 @@ use headwater_base::config::{Definition, Value, node};
 use headwater_base::{NodeId, config};
 use headwater_quota::Windows;
 
-/// The name of client quotas in `headwater.not.enforced`: they are kept, and no client is throttled.
+/// The entry in `headwater.not.enforced` that disables client quotas. The quotas stay stored, but no client is throttled.
 pub const CLIENT_QUOTAS: &str = "client.quotas";
 
 /// Settings of the node that runs the controller.
@@ -24,7 +24,8 @@ pub struct ControllerConfig {
     pub static_config: BTreeMap<String, String>,
     /// The finalized level of `kraft.version`.
     pub kraft_version: i16,
-    /// This node stores partitions on a file system that ignores case, so topic names must differ in more than that.
+    /// Whether this node stores partitions on a case-insensitive file system. If so, topic names that differ only in case are not
+    /// allowed.
     pub ignores_case: bool,
 }
 

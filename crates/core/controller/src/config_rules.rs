@@ -20,7 +20,8 @@ const MAX_VALUE_LENGTH: usize = i16::MAX as usize;
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 impl Controller {
-    /// Validates the resulting configuration of a resource, `all`. `set` holds the new values.
+    /// Validates a resource's configuration after a change. `all` is the complete resulting configuration, and `set` has the newly set
+    /// values.
     pub(crate) fn check_resource<'a>(
         &self,
         resource: &ConfigResource,
@@ -84,7 +85,7 @@ impl Controller {
         )))
     }
 
-    /// Checks the values that a request sets on a topic, and all of its values together.
+    /// Validates a topic configuration change: the lengths of the newly `set` values, and then `all` of the resulting configuration.
     pub(crate) fn check_altered_topic(
         &self,
         all: &BTreeMap<String, String>,

@@ -12,7 +12,8 @@ use crate::state::Controller;
 const KEY: &str = "cordoned.log.dirs";
 
 impl Controller {
-    /// Validates the settings that a request sets or, with `None`, deletes. `direct` means that no broker has validated the request.
+    /// Validates a change to `cordoned.log.dirs`, if `altered` contains one. A value of `None` deletes the setting. `direct` means that
+    /// the request was sent straight to the controller, so no broker has validated it.
     pub(crate) fn check_cordons<'a>(
         &self,
         resource: &ConfigResource,

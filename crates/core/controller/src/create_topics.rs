@@ -145,7 +145,7 @@ impl Controller {
         }
     }
 
-    /// Appends the records of one topic, all or none.
+    /// Validates one new topic and appends its metadata records to `records`. Appends nothing on an error.
     fn create(
         &self,
         topic: &CreatableTopic,

@@ -30,7 +30,7 @@ pub struct Decision<A> {
     pub answer: A,
     /// Changes to unreplicated state, to apply with [`crate::Controller::apply_soft`] after the records.
     pub soft: Vec<Soft>,
-    /// The level of `kraft.version` that the quorum is to finalize before the records.
+    /// If set, the quorum must upgrade `kraft.version` to this level before the operation's metadata records are appended.
     pub kraft_version: Option<i16>,
 }
 

@@ -23,7 +23,8 @@ pub(crate) enum AvailabilityChange {
     Comes(NodeId),
     /// The broker leaves every ISR and loses its leaderships.
     Goes(NodeId),
-    /// The broker loses its leaderships but has all its records. It stays in an ISR of which no other member is known to be alive.
+    /// The broker becomes unavailable without losing records. It loses its leaderships, but stays in any ISR in which no other member is
+    /// known to be alive.
     Unavailable(NodeId),
     /// The broker shut down uncleanly. It leaves the ISR as with `Goes`, but may have lost records, so it is not an eligible leader
     /// replica either.
@@ -54,8 +55,8 @@ impl Controller {
         if self.unclean_election_enabled(&topic.name) { Election::Unclean } else { Election::Online }
     }
 
-    /// The type of automatic leader election allowed for the partition. It is never unclean while an ISR or ELR member other than
-    /// `except` is only presumed dead, and so may return.
+    /// Returns the type of automatic leader election allowed for the partition. Unclean election is not allowed while an ISR or ELR
+    /// member other than `except` may still return: it was fenced early, and its session timeout has not passed yet.
     pub(crate) fn allowed_election(
         &self,
         rules: TopicRules,
@@ -69,7 +70,7 @@ impl Controller {
         if may_return { Election::Online } else { rules.election }
     }
 
-    /// The given partitions (sorted by topic), each with the rules of its topic.
+    /// Looks up the given partitions, which must be sorted by topic, and yields each with its topic's leader election settings.
     pub(crate) fn with_rules<'a>(
         &'a self,
         places: &'a [(Uuid, PartitionIndex)],
@@ -170,7 +171,7 @@ impl Controller {
         isr
     }
 
-    /// Partitions whose ISR has this broker and another that is not active.
+    /// Returns the partitions whose ISR contains both `broker` and some other broker that is not active.
     pub(crate) fn in_sync_with_inactive(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
         let image = &self.state.image;
         let is_inactive = |member: &NodeId| *member != broker && !image.cluster.is_active(*member);

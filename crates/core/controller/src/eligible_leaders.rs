@@ -21,7 +21,7 @@ impl Controller {
         self.state.image.features.level(ELIGIBLE_LEADER_REPLICAS) > 0
     }
 
-    /// `min.insync.replicas` of a topic, and no more than its replication factor, which is that of its first partition.
+    /// Returns a topic's `min.insync.replicas`, capped at the replication factor of its first partition.
     pub(crate) fn min_isr(&self, topic: &TopicImage) -> usize {
         let configured = self.topic_value(&topic.name, MIN_ISR).and_then(|text| text.trim().parse().ok());
         let factor = topic.partition(PartitionIndex(0)).map_or(1, |first| first.replicas.len());
@@ -55,7 +55,7 @@ impl Controller {
             return Vec::new();
         }
         let clear = |record: &MetadataRecord| match record {
-            // The cluster resource has an empty name, which `ClearElrRecord` reads as all topics.
+            // A cluster-wide change of `min.insync.replicas` has an empty resource name, which in a `ClearElrRecord` means all topics.
             MetadataRecord::Config(config) if config.name == MIN_ISR => {
                 Some(ClearElrRecord { topic_name: config.resource_name.clone() }.into())
             }
@@ -64,7 +64,8 @@ impl Controller {
         changes.iter().filter_map(clear).collect()
     }
 
-    /// The records that make `min.insync.replicas` cluster-wide before ELR is enabled.
+    /// Returns the metadata records needed before ELR is enabled: they set a cluster-wide `min.insync.replicas` if there is none, and
+    /// remove its per-broker overrides.
     pub(crate) fn min_isr_unified(&self) -> Vec<MetadataRecord> {
         let configs = &self.state.image.configs;
         let mut unified = match configs.value(&ConfigResource::cluster(), MIN_ISR) {

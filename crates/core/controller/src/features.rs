@@ -58,7 +58,7 @@ pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Res
     Ok(())
 }
 
-/// A finalized level that this version does not implement.
+/// The error for a finalized feature level that this Headwater version does not support.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the cluster has {name} {level}, and this version supports {} to {}", .supported.min, .supported.max)]
 pub struct UnsupportedFeature {

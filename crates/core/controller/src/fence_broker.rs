@@ -79,7 +79,8 @@ impl Controller {
         decision
     }
 
-    /// The broker's registration, if it is unfenced and has this epoch. The exit of an earlier incarnation is ignored.
+    /// Returns the broker's registration if it is unfenced and has this broker epoch. The epoch check keeps the exit of an earlier broker
+    /// process from fencing the current one.
     fn unfenced(&self, broker: NodeId, epoch: i64) -> Option<&BrokerRegistration> {
         let registration = self.state.image.cluster.broker(broker)?;
         (registration.epoch == epoch && !registration.fenced).then_some(registration)

@@ -169,7 +169,7 @@ pub(crate) fn altered(
     Decision::atomic(records, results)
 }
 
-/// The value of a setting after an operation.
+/// Applies an IncrementalAlterConfigs operation to a setting, and returns its new value.
 fn operate(
     resource: &ConfigResource,
     key: &str,

@@ -27,7 +27,7 @@ const LOWER: &str = "headwater.lower.features";
 /// The unimplemented features that the operator allows the controller to lower to level 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Waivers {
-    /// Features that are lowered to 0 if their level is not implemented.
+    /// The features that the operator allows to be downgraded to level 0 if this release does not implement their finalized level.
     pub lower_features: Vec<String>,
 }
 
@@ -84,7 +84,8 @@ pub fn missing_on(
     found
 }
 
-/// Whether a feature can be lowered and is listed in `headwater.lower.features`.
+/// Whether the controller may downgrade a feature whose level this release does not support. The feature must allow a downgrade and be
+/// listed in `headwater.lower.features`.
 pub(crate) fn waives(waivers: &Waivers, feature: &UnsupportedFeature) -> bool {
     can_be_lowered(feature) && waivers.lower_features.contains(&feature.name)
 }
@@ -95,7 +96,7 @@ fn can_be_lowered(feature: &UnsupportedFeature) -> bool {
         && features::SUPPORTED.iter().any(|(name, _)| *name == feature.name)
 }
 
-/// A message that explains to the operator how to proceed.
+/// Builds a message that tells the operator what to do about the cluster features in `missing`, which this build does not support.
 #[must_use]
 pub fn advice(missing: &[Missing]) -> String {
     let lowerable: Vec<&str> = missing

@@ -29,7 +29,7 @@ use crate::java_hash_map;
 pub(crate) enum Election {
     /// Make the first replica the leader if possible, else keep the leader.
     Preferred,
-    /// Keep the leader if possible, else the first replica of the ISR.
+    /// Keeps the current leader if possible, and otherwise elects the first replica that is in the ISR.
     Online,
     /// Like `Online`, but elects any live replica if no ISR member can lead. Loses records.
     Unclean,
@@ -173,7 +173,8 @@ impl<'a> PartitionChange<'a> {
         Some(replica) != self.crashed && self.target_replicas.contains(&replica)
     }
 
-    /// The last leader, if no replica is known to have all committed records.
+    /// Returns the partition's last known leader as the election candidate of last resort, when both the ISR and the eligible leader
+    /// replicas (ELR) are empty.
     fn last_known_leader(&self) -> Option<NodeId> {
         let [last] = *self.partition.last_known_elr else { return None };
         let is_last_resort = self.target_isr.is_empty() && self.target_eligible.is_empty();
@@ -291,8 +292,8 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// Records the last known leader of a leaderless partition. If that replica has lost its log, or none was recorded, records another
-    /// replica that had all committed records.
+    /// Sets the last known leader of a leaderless partition in the change record. If that replica has lost its log, or none was known
+    /// when a broker crashed, another ISR or ELR member is stored instead, because it had all committed records.
     fn set_last_known_leader(&self, record: &mut PartitionChangeRecord) {
         let known = &self.partition.last_known_elr;
         let leader =

@@ -18,7 +18,8 @@ pub(crate) struct UsableBroker {
     pub(crate) fenced: bool,
 }
 
-/// The brokers of a rack, used round-robin. Each epoch (one partition) starts at the next broker.
+/// The brokers of a rack, used round-robin for replica placement. Each partition starts one broker further along the list than the
+/// previous partition.
 #[derive(Debug, Default)]
 struct BrokerList {
     brokers: Vec<NodeId>,
@@ -117,7 +118,7 @@ impl RackList {
             self.offset = 0;
         }
         let mut brokers = Vec::with_capacity(replicas);
-        // The leader comes from the first rack, from `offset` on, that has an unfenced broker.
+        // Choose the leader from the first rack that has an unfenced broker, starting at the rack with index `offset`.
         let mut leader_rack = self.offset;
         let leader = loop {
             if let Some(broker) = self.racks[leader_rack].unfenced.next(self.epoch) {
@@ -143,7 +144,7 @@ impl RackList {
     }
 }
 
-/// The replicas of `partitions` new partitions, the leader first.
+/// Assigns replicas to `partitions` new partitions. Each replica list starts with the leader.
 ///
 /// # Errors
 /// Kafka's message, for `INVALID_REPLICATION_FACTOR`.

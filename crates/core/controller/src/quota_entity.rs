@@ -5,7 +5,7 @@ use headwater_metadata::quotas::QuotaEntity;
 
 use crate::java_hash_map::{order_by_hash, text_hash};
 
-/// The parts of an entity in Kafka's order.
+/// Returns a quota entity's (type, name) pairs in the order in which Kafka lists them.
 #[must_use]
 pub fn parts(entity: &QuotaEntity) -> Vec<(&str, Option<&str>)> {
     let parts = entity.iter().map(|(kind, name)| (kind.as_str(), name.as_deref()));

@@ -15,7 +15,8 @@ const EPOCH_MARGIN: i32 = 1_000_000;
 /// The amount by which quorum recovery raises the next producer id: a million blocks.
 const PRODUCER_ID_MARGIN: i64 = 1_000_000_000;
 
-/// `image` with its leader epochs, partition epochs and next producer id raised by safety margins. `None` on overflow.
+/// Returns a copy of the metadata image with its leader epochs, partition epochs and next producer id increased by safety margins; `None`
+/// on overflow.
 #[must_use]
 pub fn advanced(image: &Image) -> Option<Image> {
     let next_producer_id = Some(image.next_producer_id.unwrap_or(0).checked_add(PRODUCER_ID_MARGIN)?);
@@ -31,7 +32,7 @@ pub fn advanced(image: &Image) -> Option<Image> {
     Some(advanced)
 }
 
-/// The partitions for which `node` may lack committed records, grouped by the brokers that have all of them.
+/// Lists the partitions for which `node` may lack committed records, grouped by the set of brokers that have a complete replica.
 #[must_use]
 pub fn partitions_elsewhere(image: &Image, node: NodeId) -> BTreeMap<Vec<NodeId>, Vec<TopicPartition>> {
     let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -58,8 +59,8 @@ fn complete_replicas(partition: &Partition) -> Vec<NodeId> {
 /// The data that a node loses when it replaces its own metadata with that of a recovered quorum.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct RejoinLosses {
-    /// Partitions in which a stale replica may become leader, grouped by the stale replicas. The rejoining node would then truncate the
-    /// records that those replicas lack.
+    /// The partitions that may elect an out-of-date replica as leader, grouped by the node ids of those replicas. The node that rejoins
+    /// the recovered cluster would then truncate the records that those replicas lack.
     pub truncated: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
     /// Partitions that the recovered metadata does not assign to the node. The node renames their directories as stray.
     pub unassigned: Vec<TopicPartition>,

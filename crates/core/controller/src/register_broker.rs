@@ -40,7 +40,8 @@ pub struct RegisterRemoteBroker {
     pub connected_epoch: Option<i64>,
 }
 
-/// Whether the registration has the old incarnation's listeners and one of its log directories, which two live processes cannot share.
+/// Whether a broker's new registration has the same listener addresses as its old one and shares a log directory with it. Two live
+/// processes cannot share these, so the old process must have exited.
 fn takes_place_of(request: &BrokerRegistrationRequest, old: &BrokerRegistration) -> bool {
     let same_listeners = request.listeners.iter().all(|new| {
         old.listeners.get(&new.name).is_some_and(|old| (&old.host, old.port) == (&new.host, new.port))
@@ -64,8 +65,8 @@ impl Controller {
         RegisterRemoteBroker { request, connected_epoch }: &RegisterRemoteBroker,
     ) -> Decision<(BrokerRegistrationResponse, Option<ApiError>)> {
         let is_restart = self.state.image.cluster.broker(NodeId(request.broker_id)).is_some_and(|old| {
-            // Treat a closed connection as a sign that the old incarnation exited only for a remote broker: one in the controller's own
-            // process never has a connection.
+            // Infer from a closed connection that the broker's old process has exited, unless the broker runs in the controller's own
+            // process, where it never has a connection.
             old.id != self.config.node_id
                 && *connected_epoch != Some(old.epoch)
                 && takes_place_of(request, old)
@@ -199,7 +200,8 @@ impl Controller {
         Ok(())
     }
 
-    /// Every finalized level must be within the broker's ranges. For a feature that the broker omits, it supports only level 0.
+    /// Checks that a registering broker supports the finalized level of every feature. If the broker does not list a feature, it is
+    /// assumed to support only level 0.
     fn check_features(&self, request: &BrokerRegistrationRequest) -> Result<Vec<BrokerFeature>, ApiError> {
         let finalized = features::finalized(&self.state.image, self.config.kraft_version);
         let level = |name: &str| finalized.get(name).copied().unwrap_or(0);

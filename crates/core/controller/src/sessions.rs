@@ -13,16 +13,17 @@ use headwater_quota::TokenBucket;
 pub enum Soft {
     /// A broker contacted the controller, which renews its session.
     Contact {
-        /// The id of the broker that made contact.
+        /// The id of the broker that contacted the controller.
         broker: NodeId,
         /// The broker epoch.
         epoch: i64,
         /// The metadata offset that the broker has replayed.
         metadata_offset: i64,
-        /// The monotonic time of the contact.
+        /// The monotonic time at which the broker contacted the controller.
         now_ms: i64,
     },
-    /// A broker is in controlled shutdown. It may stop once the other brokers have replayed the last applied offset.
+    /// A broker has entered controlled shutdown. It may stop once the other brokers have replayed the metadata log up to the offset that
+    /// the controller has applied at this point.
     ControlledShutdown {
         /// The id of the broker that is shutting down.
         broker: NodeId,
@@ -34,7 +35,8 @@ pub enum Soft {
         /// The broker epoch.
         epoch: i64,
     },
-    /// A broker's process seems to have ended. Its session is over, but unclean elections wait until it would have expired.
+    /// A broker's process appears to have exited. Its session ends now, but unclean leader elections are delayed until the session would
+    /// have timed out.
     PresumedDead {
         /// The id of the broker that is presumed dead.
         broker: NodeId,
@@ -51,9 +53,9 @@ pub enum Soft {
     PartitionsCounted {
         /// The user and client id that share the quota; each is empty if the quota does not depend on it.
         shared_by: (String, String),
-        /// The updated token bucket, and the quota.
+        /// The token bucket after the controller mutation was charged to it, and the mutation quota.
         left: (TokenBucket, f64),
-        /// The monotonic time of the mutation.
+        /// The monotonic time of the partition mutation that is charged to the controller mutation quota.
         now_ms: i64,
     },
 }
@@ -76,12 +78,12 @@ const UNHEARD: Liveness =
 pub(crate) struct Sessions {
     contacts: BTreeMap<(NodeId, i64), i64>,
     brokers: BTreeMap<NodeId, Liveness>,
-    /// The last contacts of brokers that were fenced before their sessions expired.
+    /// The time of the last contact with each broker that was fenced as presumably dead before its session expired.
     presumed_dead: BTreeMap<NodeId, i64>,
 }
 
 impl Sessions {
-    /// The sessions of a controller that has just become active.
+    /// Initializes the broker sessions when a controller becomes active. Each unfenced broker gets a session that starts at `now_ms`.
     pub(crate) fn begin(image: &Image, planted: PlantedBug, now_ms: i64) -> Self {
         let mut sessions = Self::default();
         for broker in image.cluster.brokers() {

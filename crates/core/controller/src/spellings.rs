@@ -1,4 +1,4 @@
-//! Topic names that would share their directories on a file system that ignores case.
+//! Detects topic names that differ only in case, which would share partition directories on a case-insensitive file system.
 
 use std::collections::BTreeMap;
 

@@ -41,7 +41,7 @@ pub(crate) struct State {
     pub(crate) eligible: OrdSet<IndexEntry>,
     /// All partitions, indexed by leader. Leaderless partitions are under [`NodeId::NONE`].
     pub(crate) led: OrdSet<IndexEntry>,
-    /// Every partition whose reassignment is not complete: topic, index.
+    /// The topic id and partition index of every partition with an ongoing reassignment.
     pub(crate) reassigning: OrdSet<(Uuid, PartitionIndex)>,
     /// Topics whose names can collide in metric names, keyed by the normalized name.
     pub(crate) colliding: OrdMap<String, OrdSet<Arc<str>>>,
@@ -186,7 +186,7 @@ impl Controller {
         self.state.eligible.range(all_of(broker)).map(|(_, topic, index)| (*topic, *index)).collect()
     }
 
-    /// Partitions that a broker leads; those without leader under [`NodeId::NONE`].
+    /// Returns the partitions that `broker` leads. Pass [`NodeId::NONE`] to get the leaderless partitions.
     pub(crate) fn led_by(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
         self.state.led.range(all_of(broker)).map(|(_, topic, index)| (*topic, *index)).collect()
     }
@@ -219,7 +219,8 @@ impl Controller {
         self.mutations = MutationQuotas::default();
     }
 
-    /// Applies one of a decision's changes to unreplicated state, after the decision's records.
+    /// Applies one change to the controller's unreplicated state: broker sessions or mutation quota usage. Call it after applying the
+    /// metadata records of the same operation.
     pub fn apply_soft(&mut self, soft: &Soft) {
         if let Soft::PartitionsCounted { shared_by, left, now_ms } = soft {
             self.mutations.apply(self.config.mutation_windows(), shared_by, *left, *now_ms);

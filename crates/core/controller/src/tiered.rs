@@ -40,7 +40,8 @@ pub(crate) fn check_new_partitions(topic: &str) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Validates the overrides of a new topic. This also prevents auto-creation of the metadata topic.
+/// Validates a new topic's configuration overrides against the tiered storage rules. This also prevents auto-creation of
+/// `__remote_log_metadata`.
 pub(crate) fn check_creation(topic: &str, configs: &Configs) -> Result<(), ApiError> {
     if topic == METADATA_TOPIC && (!configs.contains_key("retention.ms") || may_compact(configs)) {
         return Err(invalid_config(
@@ -50,8 +51,8 @@ pub(crate) fn check_creation(topic: &str, configs: &Configs) -> Result<(), ApiEr
     remote::check_topic_change(topic, &Configs::new(), configs).map_err(invalid_config)
 }
 
-/// Validates the new overrides of an existing topic. The metadata topic is also protected while no topic is tiered, because its
-/// settings would apply to the next one.
+/// Validates a change to an existing topic's configuration against the tiered storage rules. `__remote_log_metadata` may not be compacted
+/// or have its retention shortened even while no topic is tiered, because that would affect topics tiered later.
 pub(crate) fn check_change(image: &Image, topic: &ConfigResource, after: &Configs) -> Result<(), ApiError> {
     let empty = Configs::new();
     let before: &Configs = image.configs.of(topic).map_or(&empty, |configs| configs);

@@ -32,13 +32,14 @@ pub trait Machine: Default + Send + 'static {
     /// If the record is malformed.
     fn decode(key: &[u8], value: Option<&[u8]>) -> Result<Option<Self::Record>, FrameError>;
 
-    /// Applies a record. `transaction` is the producer of the open transaction that it is part of.
+    /// Applies a log record to the coordinator's state. If the record is part of an open transaction, `transaction` is that transaction's
+    /// producer id.
     fn apply(&mut self, offset: Offset, transaction: Option<ProducerId>, record: &Self::Record);
 
     /// Applies the end of a producer's transaction.
     fn apply_transaction_end(&mut self, _producer: ProducerId, _committed: bool) {}
 
-    /// Applies one of a decision's in-memory changes, after the decision's records.
+    /// Applies a state change that is kept only in memory. It is called after the log records of the same operation have been applied.
     fn apply_soft(&mut self, soft: Self::Soft);
 
     /// Called after the log is loaded, when this node becomes the coordinator. Sets the deadlines of work in progress.

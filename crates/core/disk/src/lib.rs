@@ -79,8 +79,9 @@ pub trait Disk: Send + Sync {
     fn space(&self) -> io::Result<Option<Space>> {
         Ok(None)
     }
-    /// Called on contention for a lock that is held across disk calls; `again` is true on a retry. A simulated disk, which runs one
-    /// thread at a time, yields and returns true: try the lock again. False means block as usual.
+    /// Called when a thread cannot take a lock that is held during disk calls; `again` is true on a retry. Returns false if the caller
+    /// should block on the lock as usual. A simulated disk runs one thread at a time, so it instead lets another thread run and returns
+    /// true, and the caller tries the lock again.
     fn give_way(&self, again: bool) -> bool {
         let _ = again;
         false
@@ -142,7 +143,7 @@ pub enum ReadMode {
 }
 
 impl ReadMode {
-    /// Reads from a file in this mode.
+    /// Reads from `file` at `position`. Depending on this mode, the read may block on the disk or uses only the page cache.
     ///
     /// # Errors
     /// I/O errors, and `WouldBlock` on a cache miss in [`ReadMode::CachedOnly`].

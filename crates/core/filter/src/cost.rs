@@ -13,7 +13,7 @@ use crate::expression::entries;
 const MAX_COST: u64 = 64 << 20;
 /// The cost of evaluating one node of a filter expression. It is also the fixed overhead, in bytes, in each value's estimated size.
 const STEP: u64 = 64;
-/// A regular expression's cost per byte of text.
+/// The estimated cost of matching a regular expression, per byte of text.
 const MATCH: u64 = 16;
 
 /// Upper bounds on the size of a value and of every value nested in it.

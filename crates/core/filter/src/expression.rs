@@ -86,7 +86,8 @@ impl Expression {
     }
 }
 
-/// Limits brackets and operators before parsing. The parser's recursion limit ignores operator chains, and its stack frames are large.
+/// Rejects an expression with too many nested brackets or operators before it is parsed, to prevent a stack overflow. The parser's own
+/// recursion limit ignores operator chains, and its stack frames are large.
 fn check_size(text: &str) -> Result<(), String> {
     let (mut open, mut operators) = (0_usize, 0);
     for c in outside_quotes(text).chars() {

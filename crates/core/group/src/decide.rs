@@ -89,7 +89,8 @@ pub struct DeleteGroup {
     pub group: String,
 }
 
-/// Writes a record that changes nothing. The response waits for its commit, which proves that the coordinator was not deposed.
+/// An operation that confirms that this coordinator is still the leader: it writes a no-op record, and responds only after that record is
+/// committed.
 #[derive(Clone, Debug)]
 pub struct ConfirmLeadership {
     /// The group id, which selects the coordinator.

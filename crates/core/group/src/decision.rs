@@ -27,6 +27,6 @@ pub enum Soft {
     Timer(TimerKey, Option<Deadline>),
     /// A consumer group has refreshed its topic metadata.
     MetadataRefresh(Arc<str>, Refresh),
-    /// Sets the deadline of a group's running regex job, or clears it when the job is done.
+    /// Sets the deadline of the background job that resolves a group's subscription regexes to topics, or clears it when the job is done.
     Resolving(Arc<str>, Option<i64>),
 }

@@ -93,7 +93,7 @@ pub struct Eviction {
     pub client: String,
     /// The timeout or group size limit that caused the eviction.
     pub limit: Limit,
-    /// The limit in milliseconds, or in members for [`Limit::Size`].
+    /// The value of the limit that caused the eviction: a timeout in milliseconds, or a number of members for [`Limit::Size`].
     pub limit_value: i64,
     /// The time that the coordinator waited in milliseconds, or the member count for [`Limit::Size`].
     pub measured: i64,
@@ -144,7 +144,8 @@ pub enum Event {
     OffsetsExpired(usize),
 }
 
-/// A change of a group's state or membership. The text of an eviction names the member, the limit and the measured value.
+/// A change of a group's state or membership. The message for an evicted member includes its id, the limit that it exceeded and the
+/// measured value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupEvent {
     pub kind: EventKind,
@@ -170,7 +171,7 @@ impl GroupEvent {
         Self { kind: EventKind::Evicted, group: Arc::clone(group), generation, eviction, reason }
     }
 
-    /// The label of the exceeded limit; empty unless the event is an eviction.
+    /// For a member eviction, returns the name of the limit that the member exceeded. Empty for other events.
     #[must_use]
     pub fn limit(&self) -> &'static str {
         self.eviction.as_ref().map_or("", |eviction| eviction.limit.name())

@@ -55,7 +55,7 @@ impl Machine for Shard {
         }
     }
 
-    /// Starts the session timers (`onLoaded`).
+    /// Starts the members' session timers after the coordinator has loaded its partition (Kafka's `onLoaded`).
     fn loaded(&mut self, context: &Context<'_>) {
         let timers = &mut self.timers;
         let mut begin = |key: TimerKey, after_ms: i32| {

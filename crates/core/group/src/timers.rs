@@ -55,7 +55,7 @@ impl TimerKey {
         }
     }
 
-    /// All deadlines that a member can have.
+    /// Returns the keys of all timers that a group member can have.
     pub(crate) fn all_of_member(group: &Arc<str>, member: &Arc<str>) -> [TimerKey; 4] {
         [TimerKey::Member, TimerKey::Rebalance, TimerKey::MemberJoin, TimerKey::MemberSync]
             .map(|kind| kind(Arc::clone(group), Arc::clone(member)))

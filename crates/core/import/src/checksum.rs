@@ -7,8 +7,8 @@ use sha2::{Digest as _, Sha256};
 
 use crate::json::text_of;
 
-/// The checksum that an export has beside decoded JSON and its bytes. Whitespace, the escapes in strings and the zeros at the end of a
-/// fraction do not count, because tools such as `jq` change them.
+/// Computes the checksum of an exported key or value, over both its decoded JSON and its original bytes. It ignores whitespace, string
+/// escaping and trailing zeros in fractions, because tools such as `jq` change them.
 #[must_use]
 pub fn checksum(json: &str, bytes: &[u8]) -> String {
     let mut hash = Sha256::new();

@@ -33,14 +33,15 @@ impl Rows {
     pub fn new(first_line: &str) -> Self {
         let declared = declared_delimiter(first_line);
         let delimiter = declared.unwrap_or_else(|| detect_delimiter(first_line));
-        // If the header row has a space after each delimiter, such spaces are not a part of the cells.
+        // If the header row has a space after each delimiter, strip the spaces after delimiters in all rows.
         let mut later_names = first_line.split(char::from(delimiter)).skip(1).peekable();
         let skips_spaces = later_names.peek().is_some() && later_names.all(|name| name.starts_with(' '));
         let parser = RowParser::new(delimiter, MAX_ITEM_BYTES).skip_spaces(skips_spaces);
         Self { delimiter, parser, first_line: None, skips_line: declared.is_some() }
     }
 
-    /// The rows that end on this line and are not blank, each with the line on which it starts.
+    /// Parses the next line of CSV input. Returns the non-blank rows that this line completes, each with the number of the line on which
+    /// it started.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Vec<(u64, Vec<String>)>, Error> {
         let mut rows = Vec::new();
         if std::mem::take(&mut self.skips_line) {

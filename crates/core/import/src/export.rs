@@ -61,7 +61,8 @@ pub fn is_export(text: &str) -> bool {
         && first.is_some_and(|line| line.is_ok_and(|it| it.value.is_some() || it.value_base64.is_some()))
 }
 
-/// Reads exported records. A console download can begin with the newest record, so its records are buffered until the input ends.
+/// Reads a file of exported records. A download from the console can be in newest-first order, so its records are buffered until the
+/// input ends and then sorted by offset.
 #[derive(Default)]
 pub(crate) struct Export {
     /// The records buffered until the input ends, each with its original offset for sorting.
@@ -162,8 +163,8 @@ impl Reader<'_> {
         if let Some(schema) = schema
             && let Some(stored) = bytes_of(content.json, content.base64.as_deref())?
         {
-            // Treat a JSON string as decoded content only if it was edited, because an unedited string can be the hex dump of an
-            // undecoded record.
+            // Re-encode an exported JSON string with the schema only if the user edited it. An unedited string can be the hex dump of a
+            // record that the export could not decode.
             let is_decoded = |json: &&RawValue| {
                 !is_string || agrees(json, &stored, content.checksum.as_deref()) == Some(false)
             };
@@ -176,7 +177,8 @@ impl Reader<'_> {
         self.unedited(content)
     }
 
-    /// The exported raw bytes. Fails if the JSON exported with them does not match.
+    /// Returns the raw bytes of an exported key or value. Fails if the decoded JSON exported alongside them no longer matches, for
+    /// example because it was edited.
     fn unedited(&mut self, content: &Content<'_>) -> Result<Option<Vec<u8>>, ErrorKind> {
         let bytes = bytes_of(content.json, content.base64.as_deref())?;
         if let (Some(json), Some(base64), Some(bytes)) = (content.json, &content.base64, &bytes) {
@@ -207,7 +209,8 @@ fn bytes_of(json: Option<&RawValue>, base64: Option<&str>) -> Result<Option<Vec<
     }
 }
 
-/// The exported bytes, re-encoded if their JSON was edited. Fails if the schema id refers to another schema here than in the export.
+/// Returns the bytes to import for an exported key or value: the original bytes, or a new encoding if the user edited its JSON. Fails if
+/// the schema id now refers to a different schema than when it was exported.
 fn with_edits(schema: &RegisteredSchema, stored: &[u8], json: &str) -> Result<Vec<u8>, RecordError> {
     let (codec, record) = schema.codec.open(&Frame::read(None, stored)?)?;
     let print = |record: &[u8]| {

@@ -87,7 +87,7 @@ impl Importer {
         self.options.format
     }
 
-    /// The warnings since the last call, with their lines.
+    /// Returns the warnings collected since the last call, with their line numbers.
     pub fn take_warnings(&mut self) -> &[(u64, Warning)] {
         self.warnings.take()
     }

@@ -11,7 +11,7 @@ use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 /// JSON values as text, each with the number of the line on which it starts.
 type Numbered = Vec<(u64, String)>;
 
-/// Collects lines until their brackets are closed.
+/// Splits input lines into JSON values. A value that spans several lines is buffered until all its brackets are closed.
 #[derive(Default)]
 pub(crate) struct Values {
     text: String,

@@ -1,6 +1,8 @@
-//! Exported records keep their timestamps, so a topic's retention can delete them right after the import.
+//! Warns if a topic's retention would delete records right after their import. That can happen because previously exported records keep
+//! their original timestamps.
 
-/// A warning if a topic with these settings deletes records of this age. Unknown settings count as Kafka's defaults.
+/// Returns a warning if the topic's retention would delete imported records that are `age_ms` old. Kafka's defaults are assumed for
+/// unknown settings.
 pub fn retention_warning<'a>(age_ms: i64, setting: impl Fn(&str) -> Option<&'a str>) -> Option<&'static str> {
     const DEFAULT_RETENTION_MS: i64 = 7 * 86_400_000;
     let retention_ms = setting("retention.ms").and_then(|text| text.parse::<i64>().ok());

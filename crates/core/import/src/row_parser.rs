@@ -2,7 +2,7 @@
 
 use csv_core::{ReadRecordResult, ReaderBuilder};
 
-/// The delimiter that Excel's line `sep=;` declares.
+/// Parses the CSV delimiter from an Excel declaration line such as `sep=;`. `None` for any other line.
 pub fn declared_delimiter(line: &str) -> Option<u8> {
     match line.trim_end_matches(['\r', '\n']).trim_matches('"').strip_prefix("sep=")?.as_bytes() {
         [delimiter] if *delimiter != b'"' => Some(*delimiter),
@@ -55,7 +55,7 @@ impl RowParser {
         let mut rest = input.as_bytes();
         let mut text = [0; 512];
         let mut ends = [0; 32];
-        // If the buffer holds only one cell boundary, the CSV reader stops after each cell, so that spaces can be skipped.
+        // To skip spaces between cells, make the CSV reader return after each cell by giving it room for only one cell end position.
         let room = if self.skips_spaces { 1 } else { ends.len() };
         while !rest.is_empty() {
             let (outcome, read, written, ended) = self.reader.read_record(rest, &mut text, &mut ends[..room]);

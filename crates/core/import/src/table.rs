@@ -15,7 +15,8 @@ pub(crate) struct Table {
     names: Vec<String>,
     skipped: Vec<usize>,
     key_column: Option<usize>,
-    /// The schema id prefix of each value and the row encoder, if there is a value schema.
+    /// Set if values are encoded with a schema: the schema id bytes that precede each value, and the encoder that converts a row to a
+    /// value.
     encoder: Option<(Vec<u8>, RowEncoder)>,
     /// Whether an ambiguous number such as `2.500` is read with a decimal point, after a warning.
     may_assume_point: bool,

@@ -28,11 +28,11 @@ pub struct SetAside {
     pub file: String,
     /// Why the data was removed from the log.
     pub kind: AsideKind,
-    /// The first offset in the file.
+    /// The first offset of the data that was removed from the log and saved in this file.
     pub offset: Offset,
     /// The file's size.
     pub bytes: u64,
-    /// When the file was set aside, in milliseconds.
+    /// The time, in milliseconds, at which the data was removed from the log and preserved in this file.
     pub at_ms: i64,
 }
 
@@ -47,7 +47,8 @@ impl SetAside {
 /// milliseconds.
 type Label = (AsideKind, Offset, i64);
 
-/// Finds an unused file name. Two recoveries may run within one millisecond.
+/// Finds an unused name for a file that preserves data removed from a log. The name contains the time in milliseconds, which is
+/// incremented if two recoveries would use the same name.
 fn free_name(disk: &dyn Disk, dir: &str, (kind, offset, now_ms): Label) -> io::Result<SetAside> {
     let mut at_ms = now_ms.max(0);
     loop {

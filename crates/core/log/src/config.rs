@@ -33,12 +33,12 @@ pub struct LogConfig {
     /// The active segment is preallocated in steps of this many bytes, so that a sync need not record a new length; 0 disables it.
     /// Unused space is truncated when the segment is rolled or closed.
     pub preallocate_bytes: u32,
-    /// If syncs are small, zeros are written ahead of the appends in steps of up to this many bytes; 0 disables it. A sync then changes
-    /// no metadata and need not commit the file system's journal, which costs more than the data and is shared by all files. Unused
-    /// zeros are truncated as for `preallocate_bytes`.
+    /// The maximum number of bytes by which a segment file is zero-filled at a time ahead of its appends, when each sync covers little
+    /// data; 0 disables this. Appends then overwrite existing blocks, so a sync need not commit the file system's journal, which costs
+    /// more than writing the data and is shared by all files. Unused zeros are truncated as for `preallocate_bytes`.
     pub headroom_bytes: u32,
-    /// If no zeros are written ahead, blocks are reserved ahead of the appends, without changing the file's length, in steps of up to
-    /// this many bytes; 0 disables it. An idle log releases them.
+    /// The maximum number of bytes of disk space that are reserved at a time for future appends, without changing the file's length; 0
+    /// disables this. It applies only if the segment is not pre-filled with zeros. An idle log releases the space.
     pub reserve_bytes: u32,
     /// Whether the log keeps a manifest of its segments. If not, opening the log deletes an existing one.
     pub has_manifest: bool,

@@ -5,13 +5,14 @@ use std::ops::Range;
 
 use headwater_base::Offset;
 
-/// Bytes between two valid batches of a segment that cannot be served. It is kept in memory only: after a restart, a read or the
-/// scrub finds it again. Missing batches are found when the log is opened.
+/// A corrupt or missing range between two valid batches of a segment, which cannot be served. Damage is recorded only in memory. After a
+/// restart, a read or the background scrub finds corruption again, and missing batches are found when the log is opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Damage {
     /// The segment's file, relative to the log directory.
     pub file: String,
-    /// The damaged bytes. Empty, and at the end of the file, if the batches are missing.
+    /// The damaged byte range of the segment file. If batches are missing instead of corrupt, it is an empty range at the end of the
+    /// file.
     pub bytes: Range<u64>,
     /// The offsets lost between the valid batches on either side of the damage. Empty if the damaged bytes cannot have held a record.
     pub offsets: Range<Offset>,

@@ -31,7 +31,7 @@ pub enum FileKind {
     TimeIndex,
     /// Index of aborted transactions.
     TransactionIndex,
-    /// State of the producers before the offset in the name.
+    /// A producer state snapshot, which covers the log up to the offset in the file name.
     Snapshot,
 }
 
@@ -74,7 +74,8 @@ impl Stage {
 const STAGES: [(Stage, &str); 3] =
     [(Stage::Cleaned, ".cleaned"), (Stage::Swap, ".swap"), (Stage::Deleted, ".deleted")];
 
-/// The file name suffix of a stage; empty for files in use.
+/// Returns the suffix, such as `.swap`, that a segment's files have at a stage of their replacement or deletion. Empty for files in
+/// normal use.
 #[must_use]
 pub fn stage_suffix(stage: Stage) -> &'static str {
     STAGES.iter().find(|(of, _)| *of == stage).map_or("", |(_, suffix)| suffix)
@@ -91,13 +92,13 @@ pub const MANIFEST: &str = "09223372036854775807.snapshot.cleaned";
 /// The name prefix of set-aside files, which preserve data that recovery removed from a log. The names have no suffix that Headwater or
 /// Kafka loads at startup, and no dot, because Kafka parses digits before a dot as a segment's base offset.
 const SET_ASIDE: &str = "headwater-aside-";
-/// The name prefix of set-aside files with committed records that a follower truncated.
+/// The name prefix of the files that preserve committed records which a follower truncated from its log.
 const TRUNCATED: &str = "headwater-truncated-";
 /// File with the topic's id in a partition's directory.
 pub const PARTITION_METADATA: &str = "partition.metadata";
 /// Offsets up to which logs were flushed, per log directory.
 pub const RECOVERY_POINT_CHECKPOINT: &str = "recovery-point-offset-checkpoint";
-/// Start offsets of logs that are higher than their first segment, per log directory.
+/// The file in each log directory that stores log start offsets, for logs that start after their first segment's base offset.
 pub const LOG_START_OFFSET_CHECKPOINT: &str = "log-start-offset-checkpoint";
 /// High watermarks, per log directory.
 pub const HIGH_WATERMARK_CHECKPOINT: &str = "replication-offset-checkpoint";
@@ -113,7 +114,7 @@ pub const LOCK: &str = ".lock";
 pub const DELETE_FOLDER_SUFFIX: &str = "-delete";
 /// Suffix of partition directories that are being moved between log directories.
 pub const FUTURE_FOLDER_SUFFIX: &str = "-future";
-/// Suffix of partition directories that no broker owns.
+/// The name suffix of stray partition directories, whose partition is not assigned to this broker.
 pub const STRAY_FOLDER_SUFFIX: &str = "-stray";
 
 /// The name of a segment file, such as `00000000000000000042.log`.

@@ -39,7 +39,7 @@ impl DirectoryContents {
         self.names.iter()
     }
 
-    /// Whether there is any snapshot of producers.
+    /// Whether any producer state snapshot exists.
     pub(crate) fn has_snapshots(&self) -> bool {
         self.names.iter().any(|name| name.ends_with(FileKind::Snapshot.suffix()))
     }

@@ -106,7 +106,7 @@ impl Exchange {
     pub fn step(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, ServerAuthError> {
         match std::mem::replace(&mut self.0, State::Over) {
             State::Plain => Ok(None),
-            // Acknowledge an error challenge; the server then repeats it as an error response.
+            // A non-empty OAUTHBEARER challenge reports an error. Acknowledge it, so that the server sends its error response.
             State::Bearer => Ok((!message.is_empty()).then(|| vec![1])),
             State::ScramFirst { credentials, nonce, bare } => {
                 let (signature, last) = prove(&credentials, &nonce, &bare, message)?;
@@ -204,7 +204,7 @@ mod tests {
         assert!(!format!("{credentials:?}").contains("pencil"));
     }
 
-    /// The example SCRAM exchange from RFC 7677, section 3.
+    /// The client nonce of the example SCRAM exchange in RFC 7677, section 3.
     const NONCE: &str = "rOprNGfwEbeRWgbNEkqO";
     const FIRST: &str =
         "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096";

@@ -36,7 +36,7 @@ impl<'a> Jwt<'a> {
         self.header.get("alg").and_then(Value::as_str).unwrap_or_default()
     }
 
-    /// Parses the claims. A caller that verifies the signature does so first.
+    /// Parses the token's claims without verifying the signature. If the signature must be verified, do that first.
     #[must_use]
     pub fn claims(&self) -> Option<Claims> {
         object(self.claims).map(Claims)
@@ -88,7 +88,7 @@ impl Claims {
         self.get(name, Value::as_str)
     }
 
-    /// A claim that is a string or a list of strings.
+    /// Reads a JWT claim whose value is a string or a list of strings.
     ///
     /// # Errors
     /// The claim has another type.
@@ -96,8 +96,8 @@ impl Claims {
         self.get(name, texts)
     }
 
-    /// The user's groups, sorted and distinct. If no claim has exactly this name, its dots separate the names of nested objects, as in
-    /// `realm_access.roles`.
+    /// Reads the user's groups from the named claim, sorted and without duplicates. If no claim has exactly that name, the name is
+    /// treated as a dotted path into nested objects, as in `realm_access.roles`.
     ///
     /// # Errors
     /// The token does not show all groups, so a DENY on one of them could be missed.

@@ -55,7 +55,7 @@ macro_rules! registered {
     }};
 }
 
-/// The inverse of `registered!`: converts listeners and features to a record's types.
+/// Converts a registration's listeners and features to the types used in metadata records. It is the inverse of `registered!`.
 macro_rules! recorded {
     ($registration:ident, $endpoint:ident, $feature:ident) => {{
         let end_points = $registration.listeners.iter().map(|(name, endpoint)| $endpoint {
@@ -82,7 +82,7 @@ pub struct BrokerRegistration {
     pub epoch: i64,
     /// A random id, generated at each start of the process.
     pub incarnation_id: Uuid,
-    /// Listeners by name. Order is that of the names, not of the registration.
+    /// The broker's listeners, sorted by name rather than in the order in which it registered them.
     pub listeners: BTreeMap<String, Endpoint>,
     /// Supported feature levels by name.
     pub features: BTreeMap<String, VersionRange>,
@@ -92,7 +92,7 @@ pub struct BrokerRegistration {
     pub fenced: bool,
     /// The broker is moving its leaderships before it stops.
     pub in_controlled_shutdown: bool,
-    /// A broker of a cluster that was moving away from ZooKeeper.
+    /// Whether the broker registered in ZooKeeper mode, during a migration to KRaft.
     pub is_migrating_zk_broker: bool,
     /// The ids of the broker's online log directories, sorted.
     pub directories: Vec<Uuid>,
@@ -149,7 +149,7 @@ impl BrokerRegistration {
         directory::is_online(directory, &self.directories)
     }
 
-    /// Whether some directory takes new replicas.
+    /// Whether the broker has a log directory that is not cordoned, and so accepts new replicas.
     #[must_use]
     pub fn has_uncordoned_directory(&self) -> bool {
         match &self.cordoned_directories {

@@ -46,7 +46,7 @@ impl ConfigResource {
         Self { kind: ResourceType::BROKER, name: id.to_string().into() }
     }
 
-    /// The defaults of all brokers.
+    /// Returns the config resource for the cluster-wide default broker settings.
     #[must_use]
     pub fn cluster() -> Self {
         Self { kind: ResourceType::BROKER, name: "".into() }

@@ -47,7 +47,7 @@ impl Delta {
         &self.next
     }
 
-    /// The new image, and how it differs from the one before.
+    /// Applies the delta, and returns the new metadata image together with its changes from the previous image.
     #[must_use]
     pub fn apply(self, provenance: Provenance) -> (Image, Changes) {
         let next = Image { provenance, ..self.next };

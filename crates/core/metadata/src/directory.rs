@@ -15,7 +15,7 @@ pub const fn is_reserved(directory: Uuid) -> bool {
     directory.0 < 100
 }
 
-/// Whether a replica in `directory` can be served by a broker whose online directories are these (sorted).
+/// Whether a replica's log `directory` counts as online, given the sorted ids of its broker's `online` directories.
 #[must_use]
 pub fn is_online(directory: Uuid, online: &[Uuid]) -> bool {
     match directory {

@@ -6,7 +6,7 @@ use headwater_base::{NodeId, Uuid};
 /// version.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReplayError {
-    /// `metadata.version` was set to a level whose records are not known here.
+    /// `metadata.version` was set to a level whose records this release cannot read.
     #[error("metadata.version {0} is not one that can be read here")]
     MetadataVersion(i16),
     /// A record names a topic id that does not exist.
@@ -20,7 +20,7 @@ pub enum ReplayError {
     /// A record names a topic by a name that does not exist.
     #[error("ClearElrRecord: no topic has the name `{0}`")]
     NoSuchTopicName(String),
-    /// A topic is created whose name or id exists.
+    /// A `TopicRecord` creates a topic whose name or id is already in use.
     #[error("TopicRecord: the name `{name}` or the id {topic_id} is taken")]
     DuplicateTopic {
         /// The topic name.
@@ -36,7 +36,7 @@ pub enum ReplayError {
         /// The partition index.
         partition: i32,
     },
-    /// The number of directories is not the number of replicas.
+    /// A partition's metadata does not list exactly one log directory for each replica.
     #[error("partition {partition} of topic {topic_id} has not one directory for each replica")]
     Directories {
         /// The topic's id.

@@ -114,8 +114,8 @@ impl Image {
         Ok(())
     }
 
-    /// The records of a snapshot: replayed into an empty image they give this one again. The level of
-    /// `metadata.version` comes first, as readers need it.
+    /// Converts the image to the records of a metadata snapshot; replaying them into an empty image reproduces this one. The
+    /// `metadata.version` record comes first, because readers need it for the others.
     #[must_use]
     pub fn records(&self) -> Vec<MetadataRecord> {
         let mut out = Vec::new();

@@ -60,8 +60,8 @@ impl Loader {
         &self.image
     }
 
-    /// Loads one batch. Returns the image before each transaction that begins in it; these must be published in order. Call
-    /// [`Loader::publish`] after the last available batch.
+    /// Applies one batch of metadata records. For each metadata transaction that begins in the batch, returns the image as it was just
+    /// before; the caller must publish these in order. Call [`Loader::publish`] after the last available batch.
     ///
     /// # Errors
     /// When a record contradicts the image, with its offset. The loader must not be used again.

@@ -43,7 +43,7 @@ impl LeaderRecoveryState {
     }
 }
 
-/// The replicas and leader of one partition. Lists keep the order of the records.
+/// The replicas and leader of one partition. Broker ids are listed in the same order as in the metadata records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
     /// The assigned replicas; the first is the preferred leader.
@@ -194,7 +194,7 @@ impl Partition {
         })
     }
 
-    /// The partition after its eligible leader replicas were forgotten; `None` when it has none.
+    /// Returns a copy of the partition with its ELR and last known ELR cleared; `None` if both are already empty.
     pub(crate) fn without_eligible_leader_replicas(&self) -> Option<Self> {
         if self.eligible_leader_replicas.is_empty() && self.last_known_elr.is_empty() {
             return None;
@@ -225,7 +225,7 @@ impl Partition {
         self.leader == self.preferred_replica()
     }
 
-    /// The log directory of a broker's replica; `None` when the broker has none.
+    /// Returns the id of the log directory that holds a broker's replica; `None` if the broker has no replica of the partition.
     #[must_use]
     pub fn directory(&self, broker: NodeId) -> Option<Uuid> {
         let index = self.replicas.iter().position(|replica| *replica == broker)?;

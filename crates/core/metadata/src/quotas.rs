@@ -11,7 +11,7 @@ use crate::records::{ClientQuotaRecord, EntityData, MetadataRecord};
 /// A quota entity: pairs of an entity type (`user`, `client-id`, `ip`) and a name (`None` for the default), sorted by type.
 pub type QuotaEntity = BTreeMap<String, Option<String>>;
 
-/// A quota's value; compared by its bits, so that images can be compared.
+/// A client quota's floating-point value. Equality is bitwise, so that whole metadata images can be compared for equality.
 #[derive(Clone, Copy, Debug)]
 pub struct QuotaValue(pub f64);
 

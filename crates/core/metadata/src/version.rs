@@ -14,7 +14,7 @@ impl MetadataVersion {
     pub const OLDEST_READABLE: MetadataVersion = MetadataVersion(7);
     /// 4.0-IV0, the oldest `metadata.version` that a node supports.
     pub const OLDEST: MetadataVersion = MetadataVersion(22);
-    /// 4.3-IV0, the level of a new cluster. Kafka 4.3 and earlier releases of Headwater can still run it.
+    /// The `metadata.version` of a new cluster: 4.3-IV0, which earlier Headwater releases and Kafka 4.3 also support.
     pub const DEFAULT: MetadataVersion = MetadataVersion(30);
     /// 4.4-IV2, the newest level that a node serves.
     pub const LATEST: MetadataVersion = MetadataVersion(33);

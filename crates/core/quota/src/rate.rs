@@ -44,7 +44,7 @@ struct Sample {
     sum: f64,
 }
 
-/// The samples of the recent windows. Times are monotonic.
+/// Measures a rate from samples of the recent quota windows, using monotonic time.
 #[derive(Clone, Debug, Default)]
 pub struct Rate {
     samples: VecDeque<Sample>,
@@ -95,7 +95,7 @@ impl Rate {
         Err(wait)
     }
 
-    /// Whether all samples have expired, so that the rate equals a new one.
+    /// Whether all samples have expired, so that this rate tracker is in the same state as a newly created one.
     pub fn is_idle(&mut self, windows: Windows, now_ms: u64) -> bool {
         self.forget(windows, now_ms);
         self.samples.is_empty()
@@ -109,7 +109,8 @@ impl Rate {
         }
     }
 
-    /// The time span that the sum is divided by. It is at least all windows but one, which allows a burst after an idle period.
+    /// Returns the time span over which the rate is averaged. It is at least the length of all quota windows but one, which allows a
+    /// burst after an idle period.
     fn measured_ms(&self, windows: Windows, now_ms: u64) -> f64 {
         let begun_ms = self.samples.front().map_or(now_ms, |sample| sample.begun_ms);
         let elapsed_ms = now_ms.saturating_sub(begun_ms);

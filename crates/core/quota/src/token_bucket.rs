@@ -1,5 +1,6 @@
-//! A quota that rejects requests (`org.apache.kafka.common.metrics.stats.TokenBucket`, KIP-599). Unused tokens accumulate for at most
-//! all windows. A client with a non-negative balance may take any number at once, and must then wait until the balance is zero again.
+//! A token bucket quota, which rejects requests when it is exhausted (`org.apache.kafka.common.metrics.stats.TokenBucket`, KIP-599).
+//! Unused tokens accumulate for at most the total length of all quota windows. A client with a non-negative balance may take any number
+//! at once, and must then wait until the balance is back to zero.
 
 use std::time::Duration;
 

@@ -14,7 +14,7 @@ use crate::voters::{KRaftVersion, ReplicaKey};
 
 /// The file name within the metadata log's directory.
 pub const FILE_NAME: &str = "quorum-state";
-/// Name under which the next content is written before it takes the place of [`FILE_NAME`].
+/// The temporary file to which a new election state is written before it is renamed to [`FILE_NAME`].
 pub const TEMPORARY_FILE_NAME: &str = "quorum-state.tmp";
 
 /// A replica's vote and known leader in an epoch.
@@ -37,7 +37,7 @@ impl ElectionState {
     /// The state of a replica that never took part in an election.
     pub const INITIAL: ElectionState = ElectionState::of(LeaderEpoch(0));
 
-    /// An epoch without a vote or a known leader.
+    /// Creates the election state for `epoch`, with no vote and no known leader.
     pub(crate) const fn of(epoch: LeaderEpoch) -> Self {
         Self { epoch, leader_id: None, voted: None }
     }

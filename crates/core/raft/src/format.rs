@@ -20,7 +20,8 @@ pub struct Format<'a> {
     pub cluster_id: &'a str,
     /// `node.id`.
     pub node_id: NodeId,
-    /// Encoded values of the metadata records with which the first controller begins; that of `metadata.version` first.
+    /// The encoded metadata records with which the first active controller initializes the metadata log. The `metadata.version` record
+    /// comes first.
     pub bootstrap_records: &'a [Vec<u8>],
     /// The first voters, for kraft.version 1; `None` for static voters or a node that joins later.
     pub initial_voters: Option<&'a VoterSet>,

@@ -48,7 +48,7 @@ impl VoterHistory {
         Ok(())
     }
 
-    /// Processes the next batch of the log.
+    /// Reads the next batch of the log, and records any change that it makes to the voter set or `kraft.version`.
     ///
     /// # Errors
     /// When it is a control batch that cannot be read.
@@ -77,7 +77,7 @@ impl VoterHistory {
         self.entries.push((end_offset, membership));
     }
 
-    /// Drops the changes after a log truncation to `end_offset`.
+    /// Discards the voter set changes whose records were removed when the log was truncated to `end_offset`.
     pub(crate) fn truncate_to(&mut self, end_offset: Offset) {
         self.entries.truncate(self.index_at(end_offset) + 1);
     }

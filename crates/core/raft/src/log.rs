@@ -14,7 +14,8 @@ pub struct LogFailure {
     pub is_passing: bool,
 }
 
-/// The log and its snapshots. Syncs and reads are slow, so they are [`Action`](crate::Action)s instead of methods.
+/// The Raft state machine's interface to its log and snapshots. Syncs and reads are slow, so the state machine requests them as
+/// [`Action`](crate::Action)s instead of calling methods.
 pub trait RaftLog {
     /// The log start offset.
     fn start_offset(&self) -> Offset;
@@ -22,8 +23,8 @@ pub trait RaftLog {
     /// The log end offset and the last record's epoch. An empty log has the epoch of the latest snapshot, or 0 without one.
     fn end(&self) -> LogEnd;
 
-    /// The largest epoch in the log up to `epoch`, and its end offset. An epoch before the first ends at the log start offset; one
-    /// after the last gives `None`.
+    /// Returns the largest leader epoch in the log that is at most `epoch`, and its end offset. If `epoch` is older than all epochs in
+    /// the log, the offset is the log start offset. Returns `None` if it is newer than all of them.
     fn end_of_epoch(&self, epoch: LeaderEpoch) -> Option<LogEnd>;
 
     /// The snapshots at or after the log start offset, in ascending order.

@@ -75,7 +75,7 @@ impl Response {
     }
 }
 
-/// The element of a list that has exactly one: the quorum has one topic with one partition.
+/// Returns a list's only element, or `None` if its length is not 1. Raft messages must contain exactly one topic and one partition.
 pub(crate) fn only<T>(list: &[T]) -> Option<&T> {
     match list {
         [one] => Some(one),

@@ -80,7 +80,7 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// The address that one of `endpoints` has on `listener`.
+    /// Returns the host and port of the endpoint whose listener name is `listener`.
     pub(crate) fn address_on(endpoints: &[Endpoint], listener: &str) -> Option<HostPort> {
         let endpoint = endpoints.iter().find(|endpoint| endpoint.name.eq_ignore_ascii_case(listener))?;
         Some(HostPort { host: endpoint.host.clone(), port: endpoint.port })
@@ -125,7 +125,7 @@ pub struct VoterSet {
 }
 
 impl VoterSet {
-    /// A set of these voters; the last of two with one id wins.
+    /// Creates a voter set. If two voters have the same id, the later one is kept.
     #[must_use]
     pub fn new(voters: impl IntoIterator<Item = VoterNode>) -> Self {
         Self { voters: voters.into_iter().map(|voter| (voter.key.node_id, voter)).collect() }
@@ -179,7 +179,8 @@ impl VoterSet {
         votes * 2 > self.len()
     }
 
-    /// The highest value that more than half of the voters have reached; `None` for an empty set.
+    /// Returns the highest value, such as a log end offset, that a majority of voters have reached. `of` gives each voter's value. `None`
+    /// if there are no voters.
     pub(crate) fn reached_by_majority<T: Ord + Copy>(&self, of: impl Fn(&VoterNode) -> T) -> Option<T> {
         let mut values: Vec<T> = self.iter().map(of).collect();
         values.sort_unstable_by(|a, b| b.cmp(a));

@@ -45,7 +45,7 @@ pub struct FetchSession {
 }
 
 impl FetchSession {
-    /// Builds the next request, after which the session contains exactly `wanted`.
+    /// Builds the next Fetch request's changes to the fetch session, so that the session contains exactly the partitions in `wanted`.
     pub fn ask(&mut self, wanted: BTreeMap<TopicIdPartition, Position>) -> SessionRequest {
         let is_new = self.epoch == 0;
         let known = if is_new { BTreeMap::new() } else { std::mem::take(&mut self.known) };

@@ -21,7 +21,7 @@ pub enum Round {
     Empty,
     /// The fetch retrieved batches to repair a corrupt range of the local log.
     Repair,
-    /// The fetch was neither empty nor a log repair, or it got no response.
+    /// An ordinary fetch that returned partition data, failed or was abandoned. Fetches that repair a damaged log are not included.
     Other,
 }
 
@@ -39,7 +39,8 @@ impl FetchWait {
         self.is_repairing = round == Round::Repair;
     }
 
-    /// The next fetch's `max_wait_ms`. `idle_ms` is called only if the fetcher is idle.
+    /// Chooses `max_wait_ms` for the next Fetch request: normally `configured_ms`, capped during a log repair, and the result of
+    /// `idle_ms` after repeated empty responses.
     #[must_use]
     pub fn max_wait_ms(&self, configured_ms: i32, idle_ms: impl FnOnce() -> i32) -> i32 {
         if self.is_repairing {
@@ -52,7 +53,8 @@ impl FetchWait {
     }
 }
 
-/// The wait of an idle fetcher. `timeout_ms` is the smaller of `replica.lag.time.max.ms` and `replica.socket.timeout.ms`.
+/// Computes the maximum fetch wait of an idle replica fetcher. It grows with the number of brokers, up to a limit derived from
+/// `timeout_ms`, the smaller of `replica.lag.time.max.ms` and `replica.socket.timeout.ms`.
 #[must_use]
 pub fn idle_wait_ms(configured_ms: i32, brokers: usize, timeout_ms: i64) -> i32 {
     let factor = i32::try_from(brokers / BROKERS_PER_WAIT).unwrap_or(i32::MAX);

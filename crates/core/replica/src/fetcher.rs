@@ -14,7 +14,8 @@ use headwater_base::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
 use crate::{FetchSession, LogEnd, Position, SessionRequest};
 
-/// The pause after the first error of a partition in an epoch. It doubles up to `replica.fetch.backoff.ms`.
+/// The initial fetch backoff, used after a partition's first error in a leader epoch. The backoff doubles up to
+/// `replica.fetch.backoff.ms`.
 const FIRST_PAUSE_MS: u64 = 10;
 
 /// A follower's action for one partition of a Fetch response.
@@ -79,7 +80,8 @@ impl Fetcher {
         }
     }
 
-    /// The next request's `max_wait_ms`: capped at the end of the earliest back-off, and 0 after an abandoned request.
+    /// Returns `max_wait_ms` for the next Fetch. It is capped so that the fetch returns when the first partition's back-off ends, and is
+    /// 0 if the previous long poll was cancelled.
     #[must_use]
     pub fn max_wait_ms(&self, configured_ms: i32, now_ms: u64) -> i32 {
         let until_ms = if self.is_hurried { Some(now_ms) } else { self.pause_ends_ms() };

@@ -11,8 +11,8 @@ pub struct LogEnd {
     pub epoch: LeaderEpoch,
 }
 
-/// The offset to which a diverged follower truncates. `diverging` is the leader's end of the last epoch that both may have; `local` is
-/// the follower's largest epoch up to that one, with its end offset.
+/// Computes the offset to which a diverged follower truncates its log. `diverging` is the diverging epoch and its end offset as reported
+/// by the leader. `local` is the follower's largest epoch that is not above that one, with its end offset.
 ///
 /// The truncation offset is never derived from the high watermark, because a follower's high watermark lags the leader's (KIP-101).
 #[must_use]
@@ -34,7 +34,7 @@ pub enum Reset {
     TruncateTo(Offset),
     /// Restart the log at this offset, because the leader has deleted the next records.
     StartAt(Offset),
-    /// Keep the log: the leader's log has grown since it returned the error.
+    /// Keep the follower's log unchanged, because the leader's log has grown since it returned OFFSET_OUT_OF_RANGE.
     Keep,
 }
 

@@ -16,8 +16,9 @@ use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, planted};
 use crate::leader::Follower;
 use crate::{Leader, Registration};
 
-/// Converts between a follower's log start offset and the value below −1 that it sends instead while it does not want to join the ISR.
-/// A leader without this extension adds the follower anyway, and lets DeleteRecords wait for a real offset.
+/// Encodes a follower's log start offset as a value below −1, or decodes such a value. A follower sends it in Fetch requests to ask not
+/// to be added to the ISR yet. A leader that lacks this Headwater extension adds the follower anyway, and DeleteRecords then waits until
+/// the follower sends a real offset.
 #[must_use]
 pub fn deferring_isr(log_start_offset: Offset) -> Offset {
     Offset((-2_i64).saturating_sub(log_start_offset.0))
@@ -171,7 +172,8 @@ impl Leader {
                 self.pending = None;
                 Verdict::Settled
             }
-            // Discard the pending ISR change. Only these two errors guarantee that no controller has applied it or ever will.
+            // Discard the pending ISR change. Only OPERATION_NOT_ATTEMPTED and INELIGIBLE_REPLICA guarantee that no controller has
+            // applied it or ever will.
             AlterPartitionResult::Refused(
                 ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica,
             ) => {

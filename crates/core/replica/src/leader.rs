@@ -27,7 +27,8 @@ pub struct Registration {
 pub struct Progress {
     /// The follower's broker epoch; −1 if the request has none.
     pub broker_epoch: i64,
-    /// The follower's log start offset, which may be encoded with [`deferring_isr`].
+    /// The follower's log start offset. A follower that does not want to join the ISR yet sends it encoded as a value below −1; see
+    /// [`deferring_isr`].
     pub log_start_offset: Offset,
     /// The fetch offset. The follower has all records below it.
     pub end_offset: Offset,
@@ -80,7 +81,8 @@ pub struct Leader {
     pub(crate) next_proposal: u64,
     /// The leader's log end offset.
     pub(crate) end_offset: Offset,
-    /// The offset below which the leader's own copy counts for the high watermark; in disk mode, the synced offset.
+    /// The leader's own offset in the high watermark calculation. If acknowledgements wait for the disk, this is its synced offset rather
+    /// than its log end offset.
     pub(crate) held: Offset,
     pub(crate) high_watermark: Offset,
     /// How long a follower may lag before it is removed from the ISR (`replica.lag.time.max.ms`).
@@ -136,8 +138,8 @@ impl Leader {
         (self.end_offset, self.held) = (self.end_offset.max(end_offset), self.held.max(held));
     }
 
-    /// Records a follower's fetch. Returns false for a node without a replica, and for a delayed fetch with an older broker epoch,
-    /// whose process may have had more records.
+    /// Records a follower's fetch. Returns false if the node has no replica, or if the fetch has an older broker epoch: such a delayed
+    /// fetch may report records that the follower has since lost in a restart.
     pub fn fetched(&mut self, node: NodeId, progress: Progress, now_ms: i64) -> bool {
         let Progress { broker_epoch, log_start_offset, end_offset } = progress;
         let Some(follower) = self.followers.get_mut(&node) else { return false };

@@ -2,10 +2,10 @@
 
 use crate::limits::{Budget, Exhausted, MAX_INCOMPATIBILITIES};
 
-/// The variable for the reader schema's role ("new" or "old") in a message. User text cannot contain it, because `Quoted` escapes
-/// control characters.
+/// A control character in an incompatibility message that is later replaced with "new" or "old", depending on which schema is the reader.
+/// User text cannot contain it, because `Quoted` escapes control characters.
 pub(crate) const READER: &str = "\u{1}";
-/// The variable for the writer schema's role ("new" or "old") in a message.
+/// A marker in incompatibility messages that is replaced with "new" or "old", depending on which schema is the writer schema.
 pub(crate) const WRITER: &str = "\u{2}";
 
 /// One reason why a reader schema cannot read data of a writer schema.
@@ -38,7 +38,8 @@ impl Incompatibility {
         (self.path.len() + self.problem.len() + self.remedy.len()) / 8
     }
 
-    /// The difference between the schemas and its effect. `reader` and `writer` name the roles of the schemas: "new" or "old".
+    /// Describes the difference between the schemas and its effect. `reader` and `writer` are the words, "new" or "old", by which the
+    /// message refers to each schema.
     pub fn description(&self, reader: &str, writer: &str) -> String {
         with_roles(&self.problem, reader, writer)
     }

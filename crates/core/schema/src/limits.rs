@@ -2,7 +2,7 @@
 
 use crate::SchemaError;
 
-/// The longest schema, as sent and as stored.
+/// The maximum size of a schema's text in bytes, both as submitted and as stored.
 pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
 /// The most text in a schema and all its transitive references together.
 pub const MAX_TOTAL_BYTES: usize = 16 << 20;
@@ -10,13 +10,13 @@ pub const MAX_TOTAL_BYTES: usize = 16 << 20;
 pub const MAX_DEPTH: usize = 256;
 /// The most incompatibilities that one comparison reports.
 pub const MAX_INCOMPATIBILITIES: usize = 100;
-/// A record may have this many values for each of its bytes, plus [`RECORD_BASE_VALUES`]. A `null` or an empty record
-/// takes no bytes, so a few bytes could otherwise describe billions of values.
+/// The maximum number of decoded values per byte of an encoded record, in addition to [`RECORD_BASE_VALUES`]. A `null` or an empty nested
+/// record takes no bytes, so without this limit a few bytes could decode to billions of values.
 pub const RECORD_VALUES_PER_BYTE: usize = 32;
-/// The number of values allowed in any record, in addition to the allowance per byte.
+/// The fixed part of the limit on the number of values in one record. The rest of the limit grows with the record's size in bytes.
 pub const RECORD_BASE_VALUES: usize = 1024;
-/// The longest JSON text of a record that is parsed, and the longest record that is encoded from JSON or printed from
-/// Protobuf. Validating a binary record needs no memory, and has no such limit.
+/// The maximum size in bytes of a record that is parsed from JSON text, encoded from JSON, or printed from Protobuf. It does not apply to
+/// validating a binary record, which allocates no memory.
 pub const MAX_RECORD_BYTES: usize = 16 << 20;
 /// The most values in the JSON text of one record. Each takes about 100 bytes of memory while it is parsed.
 pub const MAX_JSON_VALUES: usize = 1 << 20;
@@ -24,13 +24,13 @@ pub const MAX_JSON_VALUES: usize = 1 << 20;
 pub const MAX_MESSAGE_DEPTH: usize = 100;
 /// The highest Protobuf field number, which `max` means in a range.
 pub(crate) const MAX_FIELD_NUMBER: i32 = (1 << 29) - 1;
-/// The most steps for one record, where alternatives have to be tried: validation against a JSON Schema, and the
-/// choice of the branches of Avro unions.
+/// The maximum number of steps spent on one record in operations that try alternatives: validating against a JSON Schema, and choosing
+/// the branches of Avro unions.
 pub const MAX_RECORD_STEPS: usize = 32_000_000;
 /// The work limit of one schema comparison or validation, in steps. A step is roughly one comparison of two types or one map lookup.
 pub(crate) const MAX_STEPS: usize = 4_000_000;
-/// The most bytes of fully qualified names that parsing builds. Every short name repeats its namespace, so this
-/// is not bounded by the size of the text.
+/// The maximum total size in bytes of the fully qualified names built while parsing a schema. Each name repeats its namespace, so the
+/// total can be much larger than the schema text.
 pub(crate) const MAX_NAME_BYTES: usize = 32 << 20;
 
 /// The error when an operation exceeds the step or recursion limit of its [`Budget`].
@@ -57,7 +57,8 @@ impl Budget {
         Self { remaining: amount, depth: 0 }
     }
 
-    /// The work budget for trying schema alternatives on a record: proportional to the record's size, plus a few visits of each type.
+    /// Creates the work limit for matching one record against alternatives in its schema. The limit is proportional to the record's size,
+    /// plus a few steps for each type in the schema.
     pub fn for_record(record_bytes: usize, schema_nodes: usize) -> Self {
         Self::new((4096 + 4 * schema_nodes + record_bytes.saturating_mul(128)).min(MAX_RECORD_STEPS))
     }

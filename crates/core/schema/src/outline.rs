@@ -7,16 +7,18 @@ const MAX_FIELDS: usize = 1_000;
 /// The work limit for building a schema's outline. A named type is expanded at every use, so a small schema can have a huge outline.
 const MAX_STEPS: usize = 10_000;
 const MAX_DEPTH: usize = 32;
-/// The length at which a text of a field is cut.
+/// The maximum length in bytes of a field's type, default or documentation in the schema outline. Longer text is truncated, and a field
+/// with a longer name is omitted.
 const MAX_TEXT_BYTES: usize = 2_000;
 
-/// A schema's fields and an example record, from [`Schema::outline`](crate::Schema::outline). A recursive type is expanded once, and a
-/// very large one in part.
+/// A schema's fields and an example record, from [`Schema::outline`](crate::Schema::outline). A recursive type is expanded only once, and
+/// a very large type only partly.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outline {
     /// The schema's fields. Nested fields follow their parent.
     pub fields: Vec<OutlineField>,
-    /// A record as JSON, with defaults or empty values. It ignores most constraints of a JSON Schema.
+    /// An example record for the schema, as JSON, filled with default or empty values. For a JSON Schema, most constraints are ignored,
+    /// so the example may be invalid.
     pub example: String,
 }
 
@@ -32,12 +34,12 @@ pub struct OutlineField {
     pub doc: Option<String>,
 }
 
-/// Collects a schema's fields during a traversal, in which each visited type returns its example value.
+/// Collects a schema's fields while the schema is traversed. The same traversal builds an example value for each type.
 #[derive(Default)]
 pub(crate) struct Outliner {
     fields: Vec<OutlineField>,
     path: Vec<String>,
-    /// The types that are being expanded.
+    /// The stack of schema types whose fields are currently being added to the outline.
     open: Vec<usize>,
     steps: usize,
 }

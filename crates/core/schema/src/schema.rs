@@ -65,7 +65,7 @@ impl Schema {
         self.0.dependencies.iter().map(|(name, text)| Dependency { name, text }).collect()
     }
 
-    /// The further checks for a schema that is being registered.
+    /// Runs the checks, beyond parsing, that a schema must pass to be registered.
     pub fn validate(&self) -> Result<(), SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => avro::validate(schema),
@@ -74,7 +74,7 @@ impl Schema {
         }
     }
 
-    /// The further checks for a request with `normalize=true`.
+    /// Runs the additional checks that a schema must pass when a request has `normalize=true`.
     pub fn validate_normalized(&self) -> Result<(), SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => avro::validate_normalized(schema),
@@ -91,13 +91,13 @@ impl Schema {
         }
     }
 
-    /// The text that a registry stores.
+    /// Returns the schema's canonical text, which is what a schema registry stores.
     pub fn canonical(&self) -> &str {
         &self.0.canonical
     }
 
-    /// The text that a registry stores with `normalize=true`. A schema that fails [`Self::validate_normalized`] may
-    /// have no normal form; then this is the stored text. Store it as it is: parsing it and taking
+    /// Returns the schema text that a registry stores with `normalize=true`. A schema that fails [`Self::validate_normalized`] may have
+    /// no normalized form, in which case its unnormalized text is returned. Store the result unchanged: parsing it again and calling
     /// [`Self::canonical`] can reorder the options of a Protobuf field.
     pub fn normalized(&self) -> String {
         let normalized = match &self.0.model {
@@ -115,9 +115,9 @@ impl Schema {
         schema.formerly_normalized().ok()
     }
 
-    /// The text for the query parameter `format`: `resolved` for Avro, `serialized` and `ignore_extensions` for
-    /// Protobuf. `None` if the format does not apply to the
-    /// schema's type, or the schema has no such text: it would be above the limits, or names an undefined type.
+    /// Prints the schema as the registry's `format` query parameter requests: `resolved` for Avro, and `serialized` or
+    /// `ignore_extensions` for Protobuf. `None` if the format does not apply to the schema's type, the result would exceed the limits, or
+    /// the schema uses an undefined type.
     pub fn formatted(&self, format: &str) -> Option<String> {
         match (&self.0.model, format) {
             (Model::Avro(schema), "resolved") => avro::print(schema, avro::Form::Resolved).ok(),
@@ -127,8 +127,8 @@ impl Schema {
         }
     }
 
-    /// Compiles the schema for work on records, which costs about as much as parsing it: keep the result. For
-    /// Protobuf it is the codec of the first message. Fails if there is none, or if the schema is above a limit.
+    /// Compiles the schema into a codec that validates and converts records. This costs about as much as parsing, so cache the result. A
+    /// Protobuf schema uses its first message type. Fails if there is no such type, or if the schema exceeds a limit.
     pub fn codec(&self) -> Result<RecordCodec, SchemaError> {
         Ok(match &self.0.model {
             Model::Avro(schema) => RecordCodec::avro(Arc::clone(schema)),
@@ -159,7 +159,8 @@ impl Schema {
         }
     }
 
-    /// The records and fields that have inline tags. For Avro these include the referenced types that it uses.
+    /// Lists the schema's record types and fields that have inline tags. For Avro, this includes the types that the schema uses from
+    /// referenced schemas.
     pub fn tags(&self) -> Result<Vec<EntityTags>, SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => {
@@ -174,8 +175,8 @@ impl Schema {
         }
     }
 
-    /// The schema with inline tags added and then removed. Fails if a path is not that of an entity in the schema's
-    /// own text.
+    /// Returns a copy of the schema after adding the inline tags in `add` and then removing those in `remove`. Fails if a tag's path does
+    /// not name a record or field that this schema itself defines.
     pub fn with_tags(&self, add: &[EntityTags], remove: &[EntityTags]) -> Result<Self, SchemaError> {
         let text = if let Model::Protobuf(schema) = &self.0.model {
             schema.with_tags(add, remove)?
@@ -196,7 +197,8 @@ impl Schema {
         self.incompatibilities_with(writer, Policy::Strict)
     }
 
-    /// [`Self::incompatibilities`] under a policy.
+    /// Lists the reasons why this schema cannot read data of `writer`, like [`Self::incompatibilities`]. `policy` selects the
+    /// compatibility rules for JSON Schemas.
     pub fn incompatibilities_with(&self, writer: &Self, policy: Policy) -> Vec<Incompatibility> {
         let found = match (&self.0.model, &writer.0.model) {
             (Model::Avro(reader), Model::Avro(writer)) => avro::incompatibilities(reader, writer),

@@ -1,5 +1,5 @@
-//! Inline tags: labels such as `PII` on the records and fields of a schema, which rules in clients refer to.
-//! Each schema type has a module `tags` that finds its entities and says what their paths are.
+//! Inline schema tags: labels such as `PII` on a schema's records and fields, to which client-side data rules refer. Each schema type has
+//! its own `tags` module, which lists the taggable records and fields with their paths.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use crate::error::Quoted;
 use crate::limits::{Budget, Exhausted, MAX_NAME_BYTES};
 use crate::value::{Object, Value};
 
-/// The attribute that has the tags in Avro and JSON Schema.
+/// The name of the attribute that holds inline tags in Avro and JSON Schema documents.
 const ATTRIBUTE: &str = "confluent:tags";
 
 /// Whether a schema tag applies to a record type or to a field (`entityType` in the REST API).
@@ -70,7 +70,7 @@ impl<'a> Walk<'a> {
         Self { visitor, path_bytes: Budget::new(2 * MAX_NAME_BYTES) }
     }
 
-    /// Two parts of a path with a dot between them. The first may be empty.
+    /// Joins `scope` and `name` with a dot, or returns `name` if `scope` is empty.
     pub fn join(&mut self, scope: &str, name: &str) -> Result<String, Exhausted> {
         self.path_bytes.spend(scope.len() + name.len())?;
         Ok(if scope.is_empty() { name.to_owned() } else { format!("{scope}.{name}") })

@@ -10,7 +10,7 @@ use crate::{plain, scram};
 
 /// The server's credential store.
 pub trait Credentials {
-    /// The password of a user of PLAIN.
+    /// Returns the password of a SASL/PLAIN user.
     fn password(&self, user: &str) -> Option<&str>;
 
     /// The stored credential of a SCRAM user.
@@ -112,7 +112,8 @@ impl Refusal {
         Self { detail: Some(format!("{detail}{label} {}", quoted(user))), ..self }
     }
 
-    /// Removes an unknown user's name from the text of a refusal, because it may be a password in the wrong field.
+    /// Removes an unknown user's name from an authentication error message, because the name may be a password that was typed into the
+    /// wrong field.
     #[must_use]
     pub fn hide_unknown_user(text: &str) -> String {
         match text.split_once(&format!("{UNKNOWN_USER} \"")) {
@@ -148,7 +149,8 @@ impl Exchange {
         self.mechanism
     }
 
-    /// The failure, if it is known before the client's last message. Some clients disconnect without sending that message.
+    /// Returns the authentication failure if it is already decided while the exchange still awaits the client's final message. Some
+    /// clients disconnect without sending that message.
     #[must_use]
     pub fn refusal(&self) -> Option<&Refusal> {
         if let State::Refused(refusal) = &self.state { Some(refusal) } else { None }

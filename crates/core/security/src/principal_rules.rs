@@ -24,7 +24,7 @@ enum Rule {
     Mapped {
         /// The pattern, anchored to match the whole name.
         whole: Regex,
-        /// The unanchored pattern, which finds the parts to replace.
+        /// The rule's regular expression without anchors, used to find the parts of the name to replace.
         part: Regex,
         replacement: Vec<ReplacementPart>,
         case: Case,
@@ -46,7 +46,7 @@ enum Case {
 
 /// The regular expressions that parse the syntax of principal mapping rules.
 struct Notation {
-    /// Splits a list into rules.
+    /// The regular expression that splits a list of principal mapping rules into individual rules.
     all: Regex,
     single: Regex,
 }
@@ -186,8 +186,9 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, St
     Ok(pieces)
 }
 
-/// If the pattern has groups, escapes references to nonexistent ones. Kafka inserts each backslash at an index of the unescaped string,
-/// so a second such reference in one rule is escaped wrongly. This function reproduces that.
+/// Escapes the `$N` references in a principal mapping rule's replacement that name nonexistent capture groups, unless the pattern has no
+/// groups. This reproduces a Kafka bug: each backslash is inserted at an index into the original string, so a second such reference is
+/// escaped in the wrong place.
 fn with_literal_references(replacement: &str, groups: usize) -> Result<Vec<char>, String> {
     let original: Vec<char> = replacement.chars().collect();
     let mut text = original.clone();

@@ -59,7 +59,8 @@ convert!(read_response, write_request, share_snapshot_value, share_update_value)
 pub struct StateWrite {
     /// The new start offset; −1 keeps the stored one.
     pub start_offset: Offset,
-    /// Finished offsets at or above the start offset, including those of this write; −1 if unknown.
+    /// The number of offsets at or above the share partition's start offset whose delivery is complete, including those in this write; −1
+    /// if unknown.
     pub delivery_complete_count: i32,
     pub batches: Vec<StateBatch>,
 }
@@ -75,7 +76,8 @@ struct Rank {
 /// Batches merged as Kafka's `PersisterStateBatchCombiner` merges them: disjoint, with equal neighbours joined.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct MergedBatches {
-    /// Maps the first offset of each range to its exclusive end and its rank, which decides between overlapping share state batches.
+    /// Maps the first offset of each range to its exclusive end offset and its priority. Where share state batches overlap, the priority
+    /// decides which one applies.
     ranges: BTreeMap<i64, (i64, Rank)>,
 }
 

@@ -14,8 +14,8 @@ use crate::host::Host;
 use crate::plan::Aggregate;
 use crate::value::{Row, Value, row_bytes};
 
-/// The aggregate state's size is not checked for input rows up to this size. Aggregate functions limit how many values they keep, so such
-/// rows cannot make the state too large for a record.
+/// The largest input row, in bytes, for which the size check of the aggregate state is skipped. Aggregate functions limit how many values
+/// they keep, so such small rows cannot make the state too large for a record.
 const MAX_UNMEASURED_ROW_BYTES: usize = 256;
 
 pub(crate) struct Aggregation {

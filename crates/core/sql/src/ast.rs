@@ -159,7 +159,7 @@ pub struct Create {
     pub name: Name,
     pub or_replace: bool,
     pub if_not_exists: bool,
-    /// The keyword SOURCE: the topic is only read.
+    /// Whether the statement has the keyword SOURCE, which makes the stream or table read-only.
     pub read_only: bool,
     pub columns: Vec<ColumnDefinition>,
     pub properties: Properties,

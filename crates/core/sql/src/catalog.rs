@@ -24,7 +24,7 @@ pub struct PersistentQuery {
     /// Whether the query runs exactly-once, unless a property or a server setting specifies the processing guarantee.
     #[serde(default)]
     pub exactly_once: bool,
-    /// The state of the source and sink topics when the query was created. Empty in plan format 1.
+    /// The state of the source and sink topics when the query was created. Empty for queries stored in the older plan format 1.
     #[serde(default)]
     pub topics: BTreeMap<String, TopicState>,
 }
@@ -117,7 +117,7 @@ impl Catalog {
         self.types.iter().map(|(name, ty)| (name.as_str(), ty))
     }
 
-    /// A copy of the catalog with the source definitions that were stored in `plan`.
+    /// Returns a copy of the catalog in which the streams and tables that `plan` reads have the definitions stored in that plan.
     pub(crate) fn as_seen_by(&self, plan: &Plan) -> Catalog {
         let mut catalog = self.clone();
         catalog.sources.extend(plan.sources().into_iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
@@ -136,7 +136,7 @@ impl Catalog {
         self.queries().filter(move |query| query.plan.sink.as_ref().is_some_and(|sink| sink.name == name))
     }
 
-    /// The query that a stream or table was created with, while it exists.
+    /// Returns the persistent query that was created together with the stream or table `name`, if that query still exists.
     pub fn materializer(&self, name: &str) -> Option<&PersistentQuery> {
         self.queries().find(|query| query.owner.as_deref() == Some(name))
     }
@@ -224,7 +224,8 @@ impl Catalog {
             )),
             Change::Terminate(Some(id)) | Change::SetPaused(Some(id), _) => match self.queries.get(id) {
                 None => refuse(format!("There is no persistent query {id}. SHOW QUERIES lists them.")),
-                // Allow only RESUME for the query of a SOURCE table, because RESUME also restarts a failed query.
+                // The query that maintains a SOURCE table cannot be paused or terminated. RESUME is allowed, because it also restarts a
+                // failed query.
                 Some(query)
                     if query.plan.sink.is_none()
                         && !matches!(command.change, Change::SetPaused(_, false)) =>

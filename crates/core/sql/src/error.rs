@@ -152,7 +152,7 @@ impl ValueError {
         self
     }
 
-    /// Puts the name of a field before the message.
+    /// Prefixes the error message with a field name.
     pub(crate) fn in_field(mut self, name: &str) -> ValueError {
         self.0.message = format!("{name}: {}", self.0.message);
         self
@@ -182,7 +182,8 @@ impl From<ValueError> for String {
     }
 }
 
-/// ` Did you mean X?` for the candidate that is nearest to a misspelled word, or nothing.
+/// Returns the hint ` Did you mean X?`, where X is the candidate most similar to a misspelled word. Returns an empty string if none is
+/// similar enough.
 pub fn suggestion<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {
     const MAX_WORD_BYTES: usize = 100;
     if word.len() > MAX_WORD_BYTES {
@@ -199,7 +200,7 @@ pub fn suggestion<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>)
     }
 }
 
-/// The insertions, deletions, replacements and swaps of neighbors that turn one word into the other.
+/// Computes the edit distance between two words: the number of insertions, deletions, substitutions and swaps of adjacent characters.
 fn distance(a: &str, b: &str) -> usize {
     let (a, b) = (a.as_bytes(), b.as_bytes());
     let mut rows = vec![(0..=b.len()).collect::<Vec<_>>()];

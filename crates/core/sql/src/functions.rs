@@ -16,7 +16,8 @@ use crate::types::Type;
 pub use crate::value::Outcome;
 use crate::value::Value;
 
-/// The text of the example's value. The rows of a table function are shown as an array.
+/// Evaluates the example in a SQL function's documentation, and returns the result as text. The rows of a table function are shown as an
+/// array.
 pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> {
     let x = Entry {
         source: String::new(),

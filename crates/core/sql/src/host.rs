@@ -27,7 +27,7 @@ pub trait Topics {
     fn processing_log(&self) -> &str;
 }
 
-/// Whether a topic's keys are in the partitions in which joins and stores look for them.
+/// Whether a topic's records are partitioned by the murmur2 hash of their keys, as joins and state stores assume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyPlacement {
     /// The sampled keys are in the partitions that Kafka's default partitioner chooses.
@@ -80,7 +80,7 @@ pub trait Host: Send + Sync {
     /// Adds a warning to the response of the statement.
     fn warn(&self, _message: String) {}
 
-    /// Whether an expression warns if standard SQL's rules for NULL or for integer overflow would give another result.
+    /// Whether to warn when an expression's result differs from standard SQL because of how NULL or integer overflow is handled.
     fn warns_of_nonstandard_results(&self) -> bool {
         false
     }

@@ -4,7 +4,7 @@
 pub const MAX_STATEMENT_BYTES: usize = 256 << 10;
 /// The maximum nesting of parentheses, calls and CASE expressions.
 pub const MAX_NESTING: usize = 32;
-/// The maximum height of an expression tree, which a chain such as `a + b + c` also increases. Chains of AND and OR do not.
+/// The maximum depth of an expression tree. Each operator in a chain such as `a + b + c` adds a level, except in chains of AND or OR.
 pub const MAX_EXPRESSION_DEPTH: usize = 128;
 /// The maximum number of operators in one statement.
 pub const MAX_OPERATORS: usize = 4_000;

@@ -15,8 +15,8 @@ use crate::source::{KeyWindow, Source};
 use crate::temporal::DAY_MS;
 use crate::types::Field;
 
-/// The format version of stored catalog changes and their query plans. It increases when a release writes some that an earlier release
-/// could parse but would misinterpret.
+/// The format version of stored catalog changes and their query plans. It is increased when a release starts writing entries that an
+/// earlier release could parse but would misinterpret.
 pub const PLAN_VERSION: u32 = 1;
 
 /// The plan of a persistent query. `Display` explains it.
@@ -53,7 +53,7 @@ pub(crate) struct Options {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Pipeline {
     pub source: Source,
-    /// For each position in the row, whether a step reads it. The others are NULL, which keeps stored rows small.
+    /// For each column of the row, whether a step of the query reads it. Unused columns are NULL, which keeps stored rows small.
     pub used: Vec<bool>,
     pub steps: Vec<Step>,
 }
@@ -144,7 +144,8 @@ impl Plan {
         (self.options.watermarks && window.retention_ms.is_none()).then_some(retention_ms)
     }
 
-    /// Makes the store of a query that has not run yet keep its windows at least this long.
+    /// Raises the default window retention of the query's state store to at least `retention_ms`; an explicit RETENTION is not changed.
+    /// Use it only before the query has first run.
     pub fn extend_window_retention(&mut self, retention_ms: i64) {
         if self.implicit_window_retention_ms().is_some_and(|own| own < retention_ms) {
             self.options.retention_ms = Some(retention_ms);
@@ -158,7 +159,7 @@ impl Plan {
         })
     }
 
-    /// Whether some results wait for the end of their window.
+    /// Whether the query emits some results only when their window closes, as with EMIT FINAL.
     pub fn emits_on_close(&self) -> bool {
         self.pipeline.steps.iter().any(|step| match step {
             Step::Aggregate(aggregate) => aggregate.emit_final,
@@ -170,10 +171,10 @@ impl Plan {
         })
     }
 
-    /// The source topics whose keys have to be in the partitions that murmur2 gives.
+    /// Returns the source topics that must be partitioned by the murmur2 hash of their keys, as Kafka's default partitioner does.
     pub fn hashed_topics(&self) -> Vec<&str> {
-        // Plan format 1 did not check how its sources are partitioned. Any partitioner works, unless their keys are joined with keys
-        // that the query has repartitioned.
+        // Queries stored in plan format 1 were created without a partitioning check. Require murmur2 for them only if they repartition
+        // records or have a foreign-key join; otherwise any partitioner works.
         let is_foreign =
             |step: &Step| matches!(step, Step::Join(join) if join.method == JoinMethod::ForeignKey);
         let hashes = self.pipeline.all().any(Pipeline::starts_with_repartition)

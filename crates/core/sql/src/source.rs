@@ -92,7 +92,7 @@ pub struct TimestampColumn {
 }
 
 impl Source {
-    /// A read-only stream that is not in the catalog.
+    /// Creates the definition of a read-only stream that is not in the SQL catalog, such as an undeclared topic or a subquery.
     pub(crate) fn undeclared(name: &str, topic: &str, columns: Vec<Column>) -> Source {
         Source {
             name: name.to_owned(),

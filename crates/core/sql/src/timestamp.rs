@@ -9,7 +9,7 @@ use crate::types::Type;
 use crate::value::Value;
 use crate::zone::Zone;
 
-/// Takes the time of a record from a column.
+/// Extracts a record's timestamp from one of its columns.
 pub(crate) struct TimestampReader {
     part: Part,
     index: usize,

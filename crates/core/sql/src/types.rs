@@ -51,7 +51,7 @@ impl Type {
         Type::Map(Box::new(key), Box::new(value))
     }
 
-    /// A decimal type within the limit on precision.
+    /// Creates a DECIMAL type, clamping its precision and scale to the supported range.
     pub fn decimal(precision: u32, scale: u32) -> Type {
         let scale = scale.min(MAX_PRECISION);
         Type::Decimal { precision: precision.clamp(scale.max(1), MAX_PRECISION), scale }
@@ -70,7 +70,7 @@ impl Type {
         matches!(self, Type::Array(_) | Type::Map(..) | Type::Struct(_))
     }
 
-    /// The precision and scale of the decimal that holds every value of an exact numeric type.
+    /// Returns the precision and scale that a DECIMAL needs to hold every value of this type; `None` unless it is an exact numeric type.
     pub fn digits(&self) -> Option<(u32, u32)> {
         match *self {
             Type::Integer => Some((10, 0)),

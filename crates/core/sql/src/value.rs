@@ -65,7 +65,7 @@ impl Value {
         if let Value::Boolean(value) = self { Some(*value) } else { None }
     }
 
-    /// An INTEGER or a BIGINT, or the number that represents a DATE, a TIME or a TIMESTAMP.
+    /// Returns an INTEGER or BIGINT value as an `i64`. For a DATE, TIME or TIMESTAMP, returns its underlying number.
     pub fn as_i64(&self) -> Option<i64> {
         match *self {
             Value::Integer(number) | Value::Date(number) | Value::Time(number) => Some(number.into()),
@@ -230,7 +230,7 @@ impl Hash for Value {
             Value::BigInt(number) | Value::Timestamp(number) => number.hash(state),
             // Do not hash the bits of NaN or zero: all NaNs compare equal, as do 0.0 and -0.0, so their hashes must match.
             Value::Double(number) if number.is_nan() || *number == 0.0 => {}
-            // Swap the bytes before hashing, because round doubles differ only in their high bits.
+            // Reverse the byte order for a better hash distribution: doubles such as 1.0 and 2.0 differ only in their high bits.
             Value::Double(number) => number.to_bits().swap_bytes().hash(state),
             Value::Decimal(number) => number.hash(state),
             Value::String(text) => text.hash(state),

@@ -1,5 +1,5 @@
-//! Applies the records of `_schemas`. It accepts what other registries write: members in any order, unknown members and key types,
-//! schemas that no longer parse.
+//! Applies the records of `_schemas` to the registry's state. It accepts what other registries write: JSON fields in any order, unknown
+//! fields and key types, and schemas that no longer parse.
 
 use std::ops::Range;
 use std::sync::Arc;

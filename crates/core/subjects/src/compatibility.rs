@@ -1,4 +1,5 @@
-//! `/compatibility`: checks a schema against the versions that the compatibility level names.
+//! Implements `/compatibility`: checks a schema against a subject's latest version or all of its versions, depending on the compatibility
+//! level.
 
 use std::collections::BTreeSet;
 
@@ -12,12 +13,12 @@ use crate::{
     CompatibilityLevel, Config, Definition, Entry, Error, Registry, SchemaRequest, Subject, VersionSelector,
 };
 
-/// How much of the old schema a message quotes, in bytes.
+/// The maximum number of bytes of the old schema that are quoted in an incompatibility message.
 const MAX_QUOTED_BYTES: usize = 10 * 1024;
 
 impl Registry {
-    /// The reasons why a schema is incompatible; none if it is compatible. With a `version` only that one is checked, without one all
-    /// that a registration would check.
+    /// Checks a schema's compatibility and returns the incompatibilities found, if any. It is compared with `version` if that is given,
+    /// and otherwise with all versions that a registration would be checked against.
     pub fn check(
         &self,
         subject: &Subject,

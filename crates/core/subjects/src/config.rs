@@ -58,7 +58,8 @@ impl fmt::Display for CompatibilityLevel {
     }
 }
 
-/// Declares [`Config`] and the inheritance of its members from one list. The order is that of the stored record.
+/// Generates the [`Config`] struct, and the code that inherits unset fields from a wider scope, from one field list. The fields are in
+/// the same order as in the stored config record.
 macro_rules! config {
     ($($(#[$doc:meta])* $name:ident: $type:ty,)*) => {
         /// The settings of a subject, a context or the whole registry. A member that is `None` is not set at that scope.
@@ -78,7 +79,7 @@ macro_rules! config {
 }
 
 config! {
-    /// Requests for this subject go to the named one.
+    /// The name of another subject, to which requests for this subject are redirected.
     alias: String,
     alias_for_deks: String,
     normalize: bool,
@@ -89,7 +90,7 @@ config! {
     validate_rules: bool,
     compatibility_level: CompatibilityLevel,
     compatibility_policy: String,
-    /// A metadata property. Only versions with the same value of it are checked against each other.
+    /// The name of a schema metadata property. Compatibility is checked only between versions that have the same value for that property.
     compatibility_group: String,
     default_metadata: Metadata,
     override_metadata: Metadata,
@@ -109,7 +110,7 @@ impl Config {
         members
     }
 
-    /// Sets the members that `update` names; `null` unsets one.
+    /// Returns a copy of this configuration with the fields in the JSON object `update` applied. A `null` value unsets its field.
     fn updated(&self, update: &Map<String, Value>) -> Result<Self, Error> {
         let invalid = |message: String| Error::new(ErrorCode::InvalidCompatibility, message);
         let mut members = self.to_update();
@@ -157,7 +158,8 @@ pub(crate) fn is_top_level(scope: &Subject) -> bool {
 }
 
 impl Registry {
-    /// As in Confluent's registry, a scope that has settings but no level has the default level, not the global one.
+    /// Returns `config` with a missing compatibility level set to the registry's default. As in Confluent's registry, a subject or
+    /// context that has other settings does not inherit the global level.
     fn with_level(&self, config: Option<&Config>) -> Config {
         let config = config.cloned().unwrap_or_default();
         Config { compatibility_level: config.compatibility_level.or(Some(self.default_level)), ..config }

@@ -40,12 +40,14 @@ pub struct SchemaRequest {
     pub rule_set: Option<RuleSet>,
     /// The requested schema id, allowed only in IMPORT mode. A negative id counts as absent.
     pub id: Option<i32>,
-    /// 0 accepts any version that has this schema, and -1 only the latest; a positive number asks for that version.
+    /// The subject version that a registration requests. 0 accepts any existing version that has this schema, and -1 only the latest. A
+    /// positive number is the exact version to match or create.
     #[serde(deserialize_with = "or_default")]
     pub version: i32,
 }
 
-/// A schema as it is stored. It serializes to the members that all responses share.
+/// A schema in the form in which the registry stores it. It serializes to the JSON fields that are common to all REST responses that
+/// contain a schema.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]

@@ -116,8 +116,8 @@ impl Registry {
         Err(Error::new(ErrorCode::ReferenceExists, message))
     }
 
-    /// The records that delete versions permanently, newest first. If a context's highest schema id is among them, a record that
-    /// preserves it comes first.
+    /// Builds the tombstones that permanently delete schema versions, newest first. If one of them has its context's highest schema id, a
+    /// record that stores that id is written first, so that the id is not reused.
     pub(crate) fn removal(&self, entries: &[&Entry]) -> Vec<Record> {
         let with_max_id = entries.iter().filter(|entry| entry.id == self.max_id(entry.subject.context()));
         let markers: BTreeSet<(Subject, i32)> =

@@ -54,7 +54,7 @@ impl Error {
         Self::new(ErrorCode::VersionNotFound, format!("Version {version} not found."))
     }
 
-    /// No schema has this id or GUID.
+    /// Creates the error for an unknown schema id or GUID.
     pub fn schema_not_found(id: impl fmt::Display) -> Self {
         Self::new(ErrorCode::SchemaNotFound, format!("Schema {id} not found"))
     }

@@ -103,8 +103,8 @@ fn same_metadata(wanted: &Definition, entry: &Entry) -> bool {
         && wanted.with_version(None) == stored.with_version(None)
 }
 
-/// A schema without its own metadata or rule set inherits that of the previous version. The result is merged over the configured
-/// defaults, and the configured overrides take precedence over both.
+/// Computes a new schema version's metadata and rule set. If it lacks either, it inherits that of the previous version. The result takes
+/// precedence over the configured defaults, and the configured overrides take precedence over both.
 pub(crate) fn inherit(config: &Config, definition: Definition, previous: Option<&Entry>) -> Definition {
     let previous = previous.map(|entry| &*entry.definition);
     let metadata = definition.metadata.as_deref().or(previous.and_then(|it| it.metadata.as_deref()));

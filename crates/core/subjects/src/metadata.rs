@@ -6,17 +6,17 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::{Error, ErrorCode};
 
-/// The property that records a schema's version where a request has asked for a particular one.
+/// The schema metadata property that holds the version number, if the registration requested a specific version.
 const VERSION_PROPERTY: &str = "confluent:version";
 
-/// Reads `null` as an absent member.
+/// Deserializes JSON `null` as the type's default value, as if the field were absent.
 pub(crate) fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Default>(
     input: D,
 ) -> Result<T, D::Error> {
     Ok(Option::deserialize(input)?.unwrap_or_default())
 }
 
-/// Combines layers of which later ones take precedence.
+/// Merges up to three optional values with `merge`. Later values take precedence over earlier ones.
 pub(crate) fn layered<T: Clone>(layers: [Option<&T>; 3], merge: fn(T, &T) -> T) -> Option<T> {
     let mut layers = layers.into_iter().flatten();
     let first = layers.next()?.clone();
@@ -83,7 +83,7 @@ pub struct RuleSet {
 }
 
 impl RuleSet {
-    /// A rule of `other` replaces the rule of the same name.
+    /// Merges the rule set `other` into this one. If both have a rule of the same name, the one from `other` wins.
     pub(crate) fn merge(mut self, other: &Self) -> Self {
         for (rules, newer) in [
             (&mut self.migration_rules, &other.migration_rules),

@@ -17,7 +17,8 @@ pub enum Mode {
     /// Read-only, also for subjects with a mode of their own.
     #[serde(rename = "READONLY_OVERRIDE")]
     ReadOnlyOverride,
-    /// Registrations name their id and are not checked for compatibility. Confluent's FORWARD, which its exporters use, acts the same.
+    /// Each registration supplies its own schema id and is not checked for compatibility. The FORWARD mode that Confluent's schema
+    /// exporters use is treated the same way.
     #[serde(alias = "FORWARD")]
     Import,
 }

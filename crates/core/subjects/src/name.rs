@@ -21,7 +21,7 @@ pub struct Context(Arc<str>);
 impl Context {
     /// The name of the default context.
     pub const DEFAULT: &str = ".";
-    /// The context whose configuration and mode are the fallback of all others.
+    /// The name of the global schema context. All other contexts fall back to its configuration and mode.
     pub(crate) const GLOBAL: &str = ".__GLOBAL";
 
     /// Parses a context name, written as `c`, `.c` or `:.c:`.
@@ -34,7 +34,7 @@ impl Context {
         &self.0
     }
 
-    /// The subject `name` in this context, unless `name` is qualified with another.
+    /// Returns the subject `name` qualified with this schema context. If `name` already specifies a context, that one is kept.
     pub fn subject(&self, name: &str) -> Subject {
         qualify(&self.0, name)
     }
@@ -146,7 +146,8 @@ impl<'de> Deserialize<'de> for Subject {
     }
 }
 
-/// The `subjectPrefix` of a listing: the beginning of names in one context, or in all contexts if it begins with `:*:`.
+/// The `subjectPrefix` parameter of a list request. It matches subject names by prefix within one context, or in all contexts if it
+/// begins with `:*:`.
 #[derive(Clone, Debug)]
 pub struct SubjectPrefix {
     /// The context to list; `None` matches every context.

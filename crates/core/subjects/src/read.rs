@@ -1,4 +1,4 @@
-//! Queries by subject, id and GUID, and listings.
+//! The Schema Registry's read operations: listings, and lookups by subject, schema id or GUID.
 
 use std::collections::BTreeSet;
 
@@ -86,8 +86,8 @@ impl Registry {
         found.ok_or_else(|| Error::new(ErrorCode::SchemaNotFound, "Schema not found"))
     }
 
-    /// The versions with this schema id, including soft-deleted ones; an error if there are none. `hint` names the context, or a
-    /// subject that has the id in any context.
+    /// Finds the subject versions with this schema id, including soft-deleted ones; fails if there are none. `hint` is either the schema
+    /// context to search, or a subject, in which case the context where that subject has the id is searched.
     pub fn by_id(&self, id: i32, hint: &Subject) -> Result<Vec<&Entry>, Error> {
         let in_context = |subject: &Subject| self.entries_with_id(subject.context(), id);
         let owner = (!hint.is_context()).then(|| {
@@ -97,7 +97,7 @@ impl Registry {
         if entries.is_empty() { Err(Error::schema_not_found(id)) } else { Ok(entries) }
     }
 
-    /// The versions that have a GUID, in all contexts, the default context first.
+    /// Returns the subject versions whose schema has this GUID, from all contexts, with the default context first.
     pub fn by_guid(&self, guid: Guid) -> Vec<&Entry> {
         let ids = self
             .contexts()

@@ -76,15 +76,16 @@ impl Record {
     }
 }
 
-/// The outcome of a write operation. The response is valid only once the records are in the log, with no other write after the state
-/// from which they were computed.
+/// The records to append and the response to send for a registry write. The response is valid only once the records are in the log, and
+/// only if no other write was appended between computing and appending them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision<T> {
     pub records: Vec<Record>,
     pub response: T,
 }
 
-/// The key of a record. Confluent's registry stops reading at a key type that it does not know, so there must never be one of our own.
+/// The key of a `_schemas` record. Headwater must never add its own key type, because Confluent's registry stops reading the topic at an
+/// unknown one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "keytype", rename_all = "SCREAMING_SNAKE_CASE")]
 pub(crate) enum Key {

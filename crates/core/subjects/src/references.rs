@@ -55,7 +55,7 @@ impl Registry {
         Ok(found)
     }
 
-    /// Parses a schema of `subject`, in whose context its references are resolved.
+    /// Parses a schema, resolving its references in the registry context of `subject`.
     pub fn parse(&self, subject: &Subject, definition: &Definition) -> Result<Schema, Error> {
         let dependencies = self.dependencies(subject, &definition.references)?;
         let dependencies: Vec<_> = dependencies

@@ -175,15 +175,16 @@ impl Registry {
         })
     }
 
-    /// The requested id if it is free or names this schema; else the id that the schema has under another subject; else a new one.
+    /// Chooses the id for a schema that is being registered. A requested id is used, but is an error if it already identifies another
+    /// schema. If no id is requested, uses the schema's existing id in the context, or else a new id.
     fn choose_id(
         &self,
         context: &str,
         requested: Option<i32>,
         definition: &Definition,
     ) -> Result<i32, Error> {
-        // Compare whole definitions to decide whether a schema id can be reused. Equal GUIDs are not enough: that hash covers neither the
-        // schema type nor the boundaries between its inputs.
+        // Compare whole definitions to decide whether a schema id can be reused. Different schemas can have the same GUID, because that
+        // hash omits the schema type and concatenates its inputs without separators.
         let is_free_or_same = |id: &i32| {
             self.entries_with_id(context, *id).next().is_none_or(|entry| *entry.definition == *definition)
         };

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::{Definition, Entry, Guid, Mode, Subject};
 
-/// A version of a subject. A response omits the fields that its request has named.
+/// One version of a subject in a REST response. Fields that the request itself specified, such as the subject or the id, may be omitted.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
@@ -46,7 +46,7 @@ impl<'a> From<&'a Entry> for SchemaVersion<'a> {
     }
 }
 
-/// `POST /compatibility/subjects/SUBJECT/versions`.
+/// The response body of `POST /compatibility/subjects/SUBJECT/versions`.
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct CompatibilityResult {

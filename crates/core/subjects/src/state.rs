@@ -66,7 +66,8 @@ pub struct Registry {
     pub(crate) modes: OrdMap<Subject, Mode>,
     /// The associations between resources and subjects, by the bytes of their record keys.
     pub(crate) associations: OrdMap<Vec<u8>, Association>,
-    /// For each live `_schemas` record key, the byte encodings of that key in the topic that differ from Headwater's own encoding.
+    /// The alternative byte encodings, such as those written by another registry, with which each live record key occurs in `_schemas`.
+    /// Headwater's own encoding is not listed.
     pub(crate) spellings: OrdMap<Key, Vec<Vec<u8>>>,
 }
 
@@ -145,8 +146,8 @@ impl Registry {
         self.ids.get(context).map_or(0, |ids| ids.max)
     }
 
-    /// The subject itself and, if it is in the default context, the same name in each other context. A client that knows nothing of
-    /// contexts then still finds a schema that was imported into one.
+    /// Lists the subjects to try in a lookup: `subject` itself and, if it is in the default schema context, the same name in every other
+    /// context. This lets a client that does not use contexts find a schema that was imported into one.
     pub(crate) fn candidates<'a>(&'a self, subject: &'a Subject) -> impl Iterator<Item = Subject> + 'a {
         let others =
             (subject.context() == Context::DEFAULT).then(|| self.contexts.iter()).into_iter().flatten();

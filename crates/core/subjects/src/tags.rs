@@ -84,8 +84,8 @@ impl Registry {
         self.register(subject, &registration, false)
     }
 
-    /// The rule set of the new version: the latest version's rules with the requested merges and removals, or without those, the
-    /// request's own rule set.
+    /// Computes the rule set of the new schema version. If the request merges or removes rules, those edits are applied to the latest
+    /// version's rules. Otherwise the request's own rule set is used.
     fn edited_rules(&self, subject: &Subject, request: &TagRequest) -> Option<RuleSet> {
         if request.rules_to_merge.is_none() && request.rules_to_remove.is_none() {
             return request.rule_set.clone();

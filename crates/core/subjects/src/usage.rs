@@ -37,8 +37,8 @@ impl Registry {
         found.unwrap_or(subject)
     }
 
-    /// The subject in another context that is currently [used for record validation](Self::validating_subject), if creating `subject`
-    /// would take precedence over it.
+    /// Checks whether creating `subject` would change which subject is [used for record validation](Self::validating_subject). If so,
+    /// returns the one used now, which has the same name in another schema context.
     pub fn displaced_by(&self, subject: &Subject) -> Option<Subject> {
         let in_default_context = Subject::new(subject.unqualified());
         let first = self.candidates(&in_default_context).find(|candidate| self.has_versions(candidate))?;

@@ -19,7 +19,7 @@ const MAX_BATCH_BYTES: usize = 64 << 20;
 pub struct PartitionSegments {
     /// The segments that are not completely deleted, ordered by start offset.
     segments: VecDeque<(Arc<RemoteSegment>, SegmentState)>,
-    /// The largest end offset of a finished copy whose deletion has started.
+    /// The highest end offset of any fully uploaded remote segment whose deletion has started.
     pub deleted_end: Offset,
     /// Whether a broker has seen the deletion of the partition's topic.
     pub is_deleted: bool,

@@ -47,8 +47,9 @@ pub fn start_after_deletions(
     gap.filter(|gap| gap.start == remote_only.start).map_or(remote_only.start, |gap| gap.end)
 }
 
-/// The log start offset after `retention.ms` and `retention.bytes` are applied to both tiers. Failed copies and overlaps do not count
-/// towards the size. Only spans that start in `remote_only` expire here; the local log's retention handles the others.
+/// Computes the log start offset after applying `retention.ms` and `retention.bytes` to local and remote storage together. Failed uploads
+/// and overlapping data do not count towards the size. Only remote data that starts in the offset range `remote_only` expires here; the
+/// local log's retention handles the rest.
 #[must_use]
 pub fn start_after_retention(
     log: &RemoteLog,
@@ -77,12 +78,13 @@ pub struct Cleanup<'a> {
     /// The offset below which remote segments may be deleted: the log start offset, or `Offset(i64::MAX)` to delete all of them.
     pub needed_from: Offset,
     pub leader_epoch: LeaderEpoch,
-    /// An unfinished copy that started after this wall-clock time is kept, because its broker may still be writing objects.
+    /// The wall-clock cutoff for treating unfinished segment uploads as abandoned. An upload that started later is kept, because its
+    /// broker may still be writing objects.
     pub abandoned_before_ms: i64,
 }
 
 impl Cleanup<'_> {
-    /// Whether the leader deletes a segment.
+    /// Whether the partition leader should delete this segment from remote storage.
     ///
     /// A segment whose upload has not finished is deleted only if finished segments cover its offsets, because its COPY_SEGMENT_FINISHED
     /// record may still be in flight, and replicas that see that record delete their local segment.

@@ -11,7 +11,8 @@ use headwater_records::partitioner::murmur2;
 
 use crate::segment::{RemoteSegment, SegmentState};
 
-/// The partition of the metadata topic that has a partition's records (`RemoteLogMetadataTopicPartitioner`).
+/// Returns the partition of the remote log metadata topic that holds the metadata of a tiered partition
+/// (`RemoteLogMetadataTopicPartitioner`).
 #[must_use]
 pub fn metadata_partition(partition: TopicIdPartition, count: usize) -> PartitionIndex {
     let long_hash = |bits: u64| (bits ^ (bits >> 32)) as i32;
@@ -21,7 +22,7 @@ pub fn metadata_partition(partition: TopicIdPartition, count: usize) -> Partitio
     PartitionIndex(((murmur2(&hash.to_be_bytes()) & i32::MAX) as usize % count.max(1)) as i32)
 }
 
-/// The record value that starts a segment's copy.
+/// Builds the value of the metadata record that marks the start of a segment's copy to remote storage.
 #[must_use]
 pub fn copy_started(segment: &RemoteSegment) -> Vec<u8> {
     let TopicIdPartition { topic_id: id, partition: PartitionIndex(partition) } = segment.partition;

@@ -10,7 +10,8 @@ use headwater_log::checkpoint::EpochEntry;
 use crate::catalog::PartitionSegments;
 use crate::segment::RemoteSegment;
 
-/// The offsets that are read from one remote segment. The segment has more if it overlaps another one or diverges from the log.
+/// A remote segment and the offset range that it serves. The range is only part of the segment if the segment overlaps another one or
+/// diverges from the log.
 #[derive(Clone, Debug)]
 pub struct Span {
     pub offsets: Range<Offset>,
@@ -34,7 +35,7 @@ pub struct RemoteLog {
 }
 
 impl RemoteLog {
-    /// Selects the segments for a log with these offsets and leader epochs.
+    /// Builds a partition's remote log from the fully uploaded segments that match the given offset range and leader epoch history.
     #[must_use]
     pub fn new(segments: &PartitionSegments, log: &Range<Offset>, epochs: &[EpochEntry]) -> Self {
         let (mut spans, mut next) = (Vec::new(), log.start);

@@ -29,7 +29,7 @@ pub struct RemoteSegment {
     pub topic: String,
     pub partition: TopicIdPartition,
     pub offsets: Range<Offset>,
-    /// The size of the record batches.
+    /// The total size in bytes of the segment's record batches.
     pub bytes: u64,
     pub max_timestamp: i64,
     /// The leader epochs of the segment's records, oldest first.

@@ -24,7 +24,8 @@ pub enum Corruption {
 #[derive(Clone, Copy, Debug)]
 struct Boundary {
     position: u64,
-    /// The last offset of the batch at `position`, except in the first boundary, which has the segment's start offset.
+    /// The last offset of the batch that starts at this byte position of the remote segment. For the segment's first boundary, it is the
+    /// segment's start offset instead.
     offset: Offset,
     /// An upper bound on the record timestamps in the part of the segment before this byte position.
     earlier_timestamp: i64,
@@ -42,7 +43,8 @@ pub struct WindowIndex {
 }
 
 impl WindowIndex {
-    /// Starts a new window at the first offset index entry after each `window_bytes`.
+    /// Divides a remote segment into windows, the byte ranges in which it is downloaded. Each window ends at the first offset index entry
+    /// after `window_bytes` bytes.
     ///
     /// # Errors
     /// An index is damaged.
@@ -86,7 +88,8 @@ impl WindowIndex {
         self.boundaries[window].position..self.boundaries[window + 1].position
     }
 
-    /// The run of a window: all windows that start in the same aligned block of `run_bytes`. A sequential reader downloads them together.
+    /// Returns the windows (indexed byte ranges of a remote segment) that a sequential reader downloads together with `window`: all that
+    /// start in the same aligned block of `run_bytes` bytes.
     #[must_use]
     pub fn run_of(&self, window: usize, run_bytes: u64) -> Range<usize> {
         let (starts, block) =
@@ -108,7 +111,7 @@ impl WindowIndex {
         self.boundaries[1..].partition_point(|it| it.earlier_timestamp < timestamp)
     }
 
-    /// Adds the transactions that began below `upper` and have their abort marker in `markers`.
+    /// Adds to `found` the aborted transactions that began below offset `upper` and whose abort marker is in the offset range `markers`.
     pub fn collect_aborted(
         &self,
         markers: Range<Offset>,
@@ -129,7 +132,8 @@ impl WindowIndex {
         (size_of_val(&*self.boundaries) + size_of_val(&*self.aborted)) as u64
     }
 
-    /// Checks the downloaded bytes of a window. No CRC covers offsets, so they are checked against each other and the index.
+    /// Verifies the batches in a downloaded byte range (window) of a remote segment. The batch CRC does not cover base offsets, so they
+    /// are checked against each other and against the index.
     ///
     /// # Errors
     /// A batch is damaged.
@@ -165,7 +169,7 @@ impl WindowIndex {
     }
 }
 
-/// The offsets and the byte range of one or more consecutive batches in a window.
+/// The offsets and byte range of one or more consecutive batches within a downloaded part of a remote segment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchPlace {
     pub offsets: Range<Offset>,

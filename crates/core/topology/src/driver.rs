@@ -143,7 +143,7 @@ impl TestDriver {
         }
     }
 
-    /// Commits, and continues in a new task whose stores are restored from the changelogs.
+    /// Simulates a restart: commits, then replaces the task with a new one whose state stores are restored from their changelogs.
     pub fn restart(&mut self) -> Result<()> {
         self.commit()?;
         let mut stores: Vec<Box<dyn Store>> = Vec::new();
@@ -201,7 +201,7 @@ impl TestDriver {
         self.produced.keys().cloned().collect()
     }
 
-    /// A store by its name. For a windowed table, `K` is the key without the window.
+    /// Looks up a state store by name, so that a test can read it. For a windowed table, `K` is the key without the window.
     pub fn table<K: Data, V: Data>(&self, name: &str) -> Result<TestTable<'_, K, V>> {
         let named = |spec: &StoreSpec| spec.name == name;
         let (local, global) = (self.topology.stores(), self.topology.global_stores());

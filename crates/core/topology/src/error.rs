@@ -57,12 +57,12 @@ pub struct BadRecord {
     pub reason: String,
 }
 
-/// A failure of a byte store.
+/// An error from the storage backend of a state store.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct StoreError(pub String);
 
-// `#[from]` would make the cause a `source`, and printers of cause chains would repeat its text.
+// Implement `From` manually: `#[from]` would also make the store error the `source`, so error chains would print its text twice.
 impl From<StoreError> for Error {
     fn from(error: StoreError) -> Error {
         Error::Store(error)

@@ -322,7 +322,8 @@ impl Formats {
     }
 }
 
-/// Lets type-erased operators build and take apart the keys `Windowed<K>` of one type `K`.
+/// Functions that combine a key of type `K` and a window into a `Windowed<K>`, and split it again, for operators that do not know `K` at
+/// compile time.
 #[derive(Clone, Copy)]
 pub struct WindowedKeys {
     pub(crate) join: fn(Value, Window) -> Value,

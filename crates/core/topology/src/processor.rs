@@ -1,4 +1,4 @@
-//! Operators that users write, with their own stores and punctuation.
+//! The Processor API: user-defined operators with their own state stores and punctuation.
 
 use std::marker::PhantomData;
 use std::time::Duration;

@@ -29,7 +29,7 @@ impl<'a> Reader<'a> {
         self.nullable()?
     }
 
-    /// Bytes after their 4-byte length, which is −1 for null.
+    /// Reads a byte string with a 4-byte length prefix. A length of −1 means null.
     pub fn nullable(&mut self) -> Option<Option<&'a [u8]>> {
         match self.i32()? {
             -1 => Some(None),

@@ -133,7 +133,7 @@ pub struct AnyRecord {
     pub headers: Headers,
     /// The row before this update, if an operator downstream needs it.
     pub(crate) old: Option<Value>,
-    /// False for an update of a versioned table that a newer version supersedes.
+    /// False if this is an out-of-order update of a versioned table, which already has a newer version for the key.
     pub(crate) latest: bool,
     pub(crate) origin: Origin,
 }
@@ -154,7 +154,7 @@ impl AnyRecord {
         AnyRecord { headers: self.headers.clone(), ..AnyRecord::new(key, value, self.timestamp, self.origin) }
     }
 
-    /// The partition of the input record that caused this one; −1 for a punctuation.
+    /// The partition of the input record from which this record was derived; −1 if a punctuation produced it.
     pub fn partition(&self) -> i32 {
         self.origin.partition
     }

@@ -67,7 +67,7 @@ impl fmt::Display for UnusableRecord {
 /// updates would depend on the skipped one.
 #[derive(Clone)]
 pub struct Refusal {
-    /// The aggregate's value before the rejected record, which it keeps.
+    /// The aggregate's current value, which the rejected record leaves unchanged.
     pub aggregate: Option<Value>,
     /// The reason why the aggregation rejected the record.
     pub cause: Cause,

@@ -70,7 +70,7 @@ impl TimeWindows {
         TimeWindows::hopping(size, size)
     }
 
-    /// A window starts every `advance`, so windows overlap.
+    /// Defines hopping windows of length `size`. A new window starts every `advance`, so windows overlap.
     pub fn hopping(size: Duration, advance: Duration) -> Self {
         TimeWindows { size_ms: to_ms(size), advance_ms: to_ms(advance), grace_ms: 0 }
     }
@@ -118,12 +118,12 @@ pub struct SessionWindows {
 }
 
 impl SessionWindows {
-    /// A session ends when its key has no record for longer than `gap`.
+    /// Defines session windows in which a session ends when its key has had no record for longer than `gap`.
     pub fn with_gap(gap: Duration) -> Self {
         SessionWindows { gap_ms: to_ms(gap), grace_ms: 0 }
     }
 
-    /// How long after its end and the gap a session accepts late records. The default is zero.
+    /// Sets the grace period: how long a session still accepts late records after its end plus the inactivity gap. The default is zero.
     #[must_use]
     pub fn grace(self, grace: Duration) -> Self {
         SessionWindows { grace_ms: to_ms(grace), ..self }

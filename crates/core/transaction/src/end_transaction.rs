@@ -117,8 +117,8 @@ impl Transaction {
         if self.producer.epoch != request.producer.epoch {
             return Err(ErrorCode::ProducerFenced);
         }
-        // Detect a delayed EndTxn that may predate this transaction. Ignore a transaction start time in the future, which is from another
-        // coordinator's clock.
+        // Detect a delayed EndTxn that may have been sent before this transaction began. Skip the check if the start time is in the
+        // future, because it then comes from another coordinator's clock.
         let may_be_late = request.sent_after_ms < self.start_ms && self.start_ms <= wall_ms;
         match (self.state, request.committed) {
             (Ongoing, _) if may_be_late => Err(ErrorCode::ConcurrentTransactions),

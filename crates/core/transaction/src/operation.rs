@@ -101,7 +101,7 @@ pub struct AbortTimedOut {
     pub new_producer_id: ProducerId,
 }
 
-/// All partitions of a prepared transaction have their marker, or are gone.
+/// Notifies the coordinator that a transaction's commit or abort marker has been written to all of its partitions that still exist.
 #[derive(Clone, Debug)]
 pub struct MarkersWritten {
     /// `transactional.id`.
@@ -133,7 +133,8 @@ pub enum Effect {
     AbortWithNewProducerId(Arc<str>, ProducerIdAndEpoch),
 }
 
-/// The end of a transaction, to be written into each of its partitions (WriteTxnMarkers). Then [`MarkersWritten`] completes it.
+/// An instruction to write a transaction's commit or abort marker to each of its partitions (WriteTxnMarkers). Afterwards, the
+/// [`MarkersWritten`] operation completes the transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WriteMarkers {
     /// `transactional.id`.

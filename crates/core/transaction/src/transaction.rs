@@ -19,7 +19,7 @@ pub struct ProducerIdAndEpoch {
 }
 
 impl ProducerIdAndEpoch {
-    /// No producer, as the protocol writes it.
+    /// The producer id and epoch that mean "no producer" in the Kafka protocol.
     pub const NONE: Self = Self { id: ProducerId::NONE, epoch: ProducerEpoch::NONE };
 
     pub(crate) fn new(id: ProducerId, epoch: i16) -> Self {
@@ -86,7 +86,7 @@ impl TransactionState {
         }
     }
 
-    /// Whether the outcome is decided and markers are on their way.
+    /// Whether the state is PrepareCommit or PrepareAbort: the outcome is decided, and the transaction markers are being written.
     #[must_use]
     pub fn is_prepared(self) -> bool {
         matches!(self, Self::PrepareCommit | Self::PrepareAbort)
@@ -103,7 +103,8 @@ pub struct Transaction {
     pub previous_producer_id: ProducerId,
     /// The producer id to use after this transaction, if the current id's epochs are exhausted.
     pub next_producer_id: ProducerId,
-    /// The previous epoch, if the same producer continued after the bump. Not stored in the log.
+    /// The producer epoch before the last epoch bump, if the same producer kept using the transactional id afterwards. It is not stored
+    /// in the transaction log.
     pub last_epoch: ProducerEpoch,
     /// How long a transaction may take, in milliseconds.
     pub timeout_ms: i32,
@@ -136,7 +137,8 @@ impl Transaction {
         }
     }
 
-    /// A copy in a new state, with the fields that every transition updates.
+    /// Returns a copy of the transaction in the given `state`, with its update time and previous producer id set as for every state
+    /// transition.
     pub(crate) fn to(&self, state: TransactionState, wall_ms: i64) -> Self {
         debug_assert!(
             !self.state.is_prepared()

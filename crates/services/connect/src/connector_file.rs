@@ -48,7 +48,7 @@ impl NewConnector {
         Self::new(&name, config, &request.initial_state)
     }
 
-    /// The body for `POST /connectors`.
+    /// Serializes the connector as the JSON request body for `POST /connectors`.
     #[must_use]
     pub fn to_json(&self) -> String {
         to_sorted(self).to_string()
@@ -81,7 +81,8 @@ impl NewConnector {
     }
 }
 
-/// The settings of a JSON object, with numbers and booleans as texts, and the names of those that are null.
+/// Converts a JSON object to connector settings, turning numbers and booleans into strings. Returns the names of null settings
+/// separately.
 pub(crate) fn texts(json: &Value) -> Result<(Properties, Vec<String>), String> {
     let (mut settings, mut nulls) = (Properties::new(), Vec::new());
     for (name, value) in json.as_object().ok_or("The connector's configuration must be a JSON object.")? {

@@ -1,4 +1,4 @@
-//! Connectors in a command's own process, without a REST API.
+//! Runs connectors inside the process of a command-line tool, without Connect's REST API.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,7 +34,7 @@ pub fn run_connector(
     run_connectors(plugins, worker, std::slice::from_ref(connector), async |_| std::future::pending().await)
 }
 
-/// The worker of [`run_connectors`].
+/// A handle to the in-process Connect worker that [`run_connectors`] starts.
 pub struct EmbeddedWorker(Arc<Worker>);
 
 impl EmbeddedWorker {
@@ -48,8 +48,8 @@ impl EmbeddedWorker {
     }
 }
 
-/// As [`run_connector`], for several connectors; the first one names the group. `monitor` runs beside them, and they stop when it
-/// returns.
+/// Runs several connectors like [`run_connector`]. The group is named after the first connector. `monitor` runs concurrently, and the
+/// connectors stop when it returns.
 ///
 /// # Errors
 /// As [`run_connector`], and the error of `monitor`.

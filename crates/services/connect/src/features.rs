@@ -1,4 +1,4 @@
-//! The connectors that only a build with a cargo feature has.
+//! Lists the optional connectors, which are compiled in only if their Cargo feature is enabled.
 
 /// Each cargo feature of the binary with its connector classes.
 pub const OPTIONAL_CONNECTORS: [(&str, &[&str]); 2] = [

@@ -26,7 +26,7 @@ use crate::worker::Worker;
 /// How long a request waits for the worker to start or join its group. It is shorter than the HTTP request timeout, so that the error
 /// response can name the cause.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
-/// How long a read waits for other workers' writes before it uses what this worker has.
+/// How long a REST read waits to catch up with other workers' writes before it uses this worker's cached state.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// The default directory for connectors' files, relative to the services' directory.
@@ -103,7 +103,8 @@ impl Instance {
         Ok(Some(worker))
     }
 
-    /// Returns the worker once it has joined its group, so that it never writes to the topics of a running Java Connect cluster.
+    /// Waits until the worker has joined its group, and returns it for a write operation. Requiring membership keeps it from writing to
+    /// internal topics that a running Java Connect cluster uses.
     pub(crate) async fn for_writing(self: &Arc<Self>) -> Result<Arc<Worker>, HttpError> {
         let worker = self.opened().await?;
         let mut assignment = worker.assignment.subscribe();

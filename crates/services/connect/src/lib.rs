@@ -58,7 +58,8 @@ pub use features::OPTIONAL_CONNECTORS;
 pub use loggers::{LogControl, control_log};
 pub use worker_file::{run_distributed, run_standalone};
 
-/// The definition of the Connect service, without connectors. The binary replaces its `start` with a call of [`start`].
+/// The definition of the Connect service, with no connector plugins. To add plugins, the executable overrides the `start` field with a
+/// function that passes them to [`start`].
 pub static CONNECT: Service = Service {
     usual_port: Some(8083),
     url_variable: Some("KAFKA_CONNECT_URL"),

@@ -1,4 +1,4 @@
-//! The log levels that `/admin/loggers` shows and changes. A process has one log, so they are global.
+//! The log levels that `/admin/loggers` shows and changes. They apply to the whole process, because it has a single logger configuration.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};

@@ -69,7 +69,7 @@ impl Pipeline {
         })
     }
 
-    /// Appends a source record, unless a transform drops it.
+    /// Transforms and serializes a source record, and appends it to `out` unless a transform drops it.
     pub(crate) async fn encode(
         &mut self,
         index: usize,

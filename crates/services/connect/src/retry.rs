@@ -17,7 +17,8 @@ const MIN_DELAY: Duration = Duration::from_millis(10);
 pub(crate) struct Backoff {
     outage_start: Option<Instant>,
     delays: Option<Delays>,
-    /// Whether the task has failed after starting during this outage. A successful start then does not count as recovery.
+    /// Whether, during the current series of retries, the task has started successfully and then failed again. If so, another successful
+    /// start does not count as recovery.
     pub has_failed_after_start: bool,
 }
 

@@ -25,7 +25,8 @@ pub(crate) struct Publisher<'a> {
     worker: &'a Worker,
     /// The connectors and tasks that have run on this worker, with the time of their last status write.
     published: BTreeMap<Subject, Instant>,
-    /// On the leader: the stored statuses whose connector or task no longer exists.
+    /// For each stored status whose connector or task no longer exists, the time at which this was first noticed. Used only on the
+    /// leader.
     obsolete_since: BTreeMap<Subject, Instant>,
 }
 
@@ -107,7 +108,8 @@ impl<'a> Publisher<'a> {
             .collect()
     }
 
-    /// Tombstones for connectors and tasks that no longer exist. A task's owner first gets the time to stop it and report that.
+    /// Builds status topic tombstones for connectors and tasks that no longer exist. A status is deleted only after a grace period, so
+    /// that the worker that ran the task can first stop it and publish its final status.
     fn obsolete(&mut self) -> Vec<LogEntry> {
         let (subjects, connectors): (Vec<_>, Vec<_>) = self.worker.statuses.read(|stored| {
             (stored.statuses.keys().cloned().collect(), stored.topics.keys().cloned().collect())

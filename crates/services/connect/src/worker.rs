@@ -135,7 +135,7 @@ impl Worker {
         live.snapshot(&self.id, generation)
     }
 
-    /// Whether a task of the connector runs or is stopping, here or, by its status, on another worker.
+    /// Whether any task of the connector is running or still stopping. Tasks on other workers are judged by their reported status.
     pub(crate) fn has_active_tasks(&self, connector: &str) -> bool {
         let is_active = |(subject, status): (&Subject, &Status)| {
             matches!(subject, Subject::Task(id) if id.connector == connector)

@@ -1,4 +1,5 @@
-//! `connect-standalone` and `connect-distributed`: a worker alone in its process, configured by Kafka's worker file.
+//! `connect-standalone` and `connect-distributed`: runs a Connect worker in its own process, configured by a Kafka worker properties
+//! file.
 //!
 //! A worker file is rejected if it enables an access restriction that Headwater does not implement. Other unknown settings only cause a
 //! warning.
@@ -20,13 +21,14 @@ use crate::settings::{Mode, ROWS, WorkerConfig};
 use crate::store::offsets::OffsetStore;
 use crate::{CONNECT, group, java, rest};
 
-/// How long the start looks for Java workers in the group. Without a response the worker starts, and finds them when it joins.
+/// The timeout of the startup check for Java workers in the Connect group. If it expires, the worker starts anyway and detects them when
+/// it joins the group.
 const GROUP_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The settings that restrict access, each with the value that turns it off.
+/// The Connect worker settings that restrict access, each with the value that disables the restriction.
 const RESTRICTIONS: [(&str, &str); 5] = [
     ("rest.extension.classes", ""),
-    // Listed as a restriction because Confluent's worker installs its REST API authentication with this setting.
+    // This setting restricts access, because Confluent's Connect worker uses it to install REST API authentication.
     ("rest.servlet.initializor.classes", ""),
     ("ssl.client.auth", "none"),
     ("listeners.https.ssl.client.auth", "none"),

@@ -22,8 +22,8 @@ pub trait Connector: Send + Sync {
     /// The connector's own settings. The worker adds the common ones, and checks types and ranges before `validate`.
     fn config_def(&self) -> ConfigDef;
 
-    /// Whether the connector uses a setting that `config_def` lacks, such as one that it passes to a client. The worker warns of all
-    /// others.
+    /// Whether the connector uses this setting although `config_def` does not define it, for example by passing it to a client library.
+    /// The worker warns about all other undefined settings.
     fn passes_on(&self, _setting: &str) -> bool {
         false
     }
@@ -40,7 +40,8 @@ pub trait Connector: Send + Sync {
         Properties::new()
     }
 
-    /// Finds what is wrong without connecting to anything: conflicting settings, refused ones, paths that are not allowed.
+    /// Validates the connector's configuration without connecting to anything. Reports conflicting or rejected settings, and paths that
+    /// are not allowed.
     fn validate(&self, _properties: &Properties, _context: &Context) -> Vec<Problem> {
         Vec::new()
     }
@@ -71,7 +72,7 @@ pub trait Connector: Send + Sync {
 /// A connector plugin that the worker can run.
 #[derive(Clone, Copy)]
 pub enum Plugin {
-    /// From an external system into topics.
+    /// A source connector, which copies data from an external system into topics.
     Source(&'static dyn SourceConnector),
     /// A sink connector, which writes records from Kafka topics to an external system.
     Sink(&'static dyn SinkConnector),

@@ -98,12 +98,13 @@ impl Context {
         self.lock().gauges.insert(name, value);
     }
 
-    /// Adds to a gauge, which starts at zero and outlasts outages.
+    /// Adds `amount` to one of the task's gauge metrics. A gauge starts at zero, and keeps its value when the task is retried after an
+    /// outage.
     pub fn add_to_gauge(&self, name: &'static str, amount: i64) {
         *self.lock().gauges.entry(name).or_default() += amount;
     }
 
-    /// Has the worker log a sentence once and show it in the task's status.
+    /// Reports a warning, which the worker logs once and shows in the task's status.
     pub fn warn(&self, message: impl Into<String>) {
         self.warnings().add(Kind::Other, message.into());
     }

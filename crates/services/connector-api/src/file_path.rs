@@ -9,12 +9,14 @@ use headwater_connect_data::{ConfigProblem, FromSetting, Named, RawValue};
 
 use crate::context::Context;
 
-/// A path from a setting. It becomes a `Path` only through the check of the worker's allowed directories.
+/// A file path from a connector setting. It can be converted to a `Path` only by checking that it is within the worker's allowed
+/// directories.
 #[derive(Clone, Debug)]
 pub struct FilePath(Named<String>);
 
 impl FilePath {
-    /// The path to open. Call it before each use, because a symbolic link can change.
+    /// Resolves the path and checks that connectors are allowed to access it. Call this before each use, because a symbolic link can
+    /// change.
     ///
     /// # Errors
     /// The path is outside the allowed directories.

@@ -29,7 +29,8 @@ impl FileAccess {
         Self::Restricted { allowed: vec![directory.into()], denied: Vec::new() }
     }
 
-    /// The path to open in place of `path`, which need not exist. Links are resolved before the check.
+    /// Checks that the connector may access `path`, which need not exist, and returns the path to open. Symbolic links are resolved
+    /// before the check.
     ///
     /// # Errors
     /// The path is not allowed. The message names the allowed directories.
@@ -60,7 +61,8 @@ impl FileAccess {
 /// Makes a path absolute and resolves its symbolic links. The part that does not exist yet must not contain `..`.
 fn real_path(path: &Path) -> io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
-    // A dangling link counts as existing, and then fails to resolve: creating the file would follow it.
+    // Treat a dangling symbolic link as existing, so that resolving it fails. Otherwise creating the file would follow the link to an
+    // unchecked location.
     let existing = path.ancestors().find(|it| it.symlink_metadata().is_ok()).unwrap_or(Path::new("/"));
     let mut real = existing.canonicalize()?;
     for component in path.strip_prefix(existing).map_err(io::Error::other)?.components() {

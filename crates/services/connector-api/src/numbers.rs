@@ -1,4 +1,4 @@
-//! Finds the JSON numbers that a value without a schema cannot hold.
+//! Finds JSON numbers that would lose precision in a schemaless Connect value, which stores a number as an `i64` or an `f64`.
 
 /// The number of significant decimal digits that identifies every `f64`.
 const MAX_FLOAT_DIGITS: usize = 17;

@@ -1,8 +1,8 @@
-//! The findings of a validation.
+//! The problems that validation finds in a connector's configuration.
 
 use headwater_connect_data::{ConfigProblem, ConnectError};
 
-/// A finding of a validation about one setting.
+/// A validation error or warning about one connector setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     /// The name of the setting.
@@ -14,7 +14,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// A finding that prevents the connector from being created.
+    /// Creates a validation error, which prevents the connector from being created.
     pub fn error(setting: impl Into<String>, message: impl Into<String>) -> Self {
         Self { setting: setting.into(), message: message.into(), is_warning: false }
     }

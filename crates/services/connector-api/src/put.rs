@@ -62,8 +62,8 @@ impl PutContext {
         self.acknowledged = self.acknowledged.max(count);
     }
 
-    /// Whether the sink must return [`Self::defer`] instead of starting another request. The time budget counts only after an
-    /// acknowledgement, so that the slowest destination still makes progress.
+    /// Whether the sink must end this `put` call with [`Self::defer`] instead of starting another request. The call's time limit applies
+    /// only after a record has been acknowledged, so that even a very slow destination makes progress.
     #[must_use]
     pub fn should_yield(&self) -> bool {
         let is_late = self.acknowledged > 0 && self.deadline.is_some_and(|it| Instant::now() >= it);
@@ -87,7 +87,7 @@ impl PutContext {
         }
     }
 
-    /// The current end offset of a partition, which costs a request; `None` without a worker.
+    /// Requests a partition's current end offset from the brokers; `None` if the task is not running in a Connect worker.
     ///
     /// # Errors
     /// The brokers are not available.

@@ -1,4 +1,4 @@
-//! Confluent's reporter topics, which get a destination's response to each record.
+//! Reporter topics, as in Confluent's sink connectors: Kafka topics to which a sink writes the external system's response to each record.
 
 use std::sync::Arc;
 
@@ -7,7 +7,8 @@ use headwater_connect_data::{choices, settings};
 
 use crate::problem::Problem;
 
-/// Even with JSON escapes, a value of this size fits into a record of the default maximum size.
+/// The maximum size of the response or error text in a reporter topic's record. Even with JSON escapes, text of this size fits into a
+/// record of the default maximum size.
 const MAX_TEXT_BYTES: usize = 128 << 10;
 const SERVERS: &str = "reporter.bootstrap.servers";
 
@@ -16,7 +17,7 @@ choices! {
     pub enum ValueFormat {
         /// A JSON string.
         Json = "json",
-        /// The text itself.
+        /// Plain text, without JSON quoting.
         String = "string",
     }
 }
@@ -26,11 +27,11 @@ settings! {
     #[allow(missing_docs, reason = "the text of `name` is a parameter")]
     pub struct TopicConfig(purpose: &str) {
         name: Option<String> = string("name").doc(purpose);
-        /// The partitions of a new topic.
+        /// The number of partitions with which the reporter topic is created.
         partitions: i32 = int("partitions").default(1).low();
-        /// The replicas of a new topic.
+        /// The replication factor with which the reporter topic is created.
         replication_factor: Option<i16> = short("replication.factor").low();
-        /// Whether a value is a JSON string or plain text.
+        /// Whether the record values in the reporter topic are written as JSON strings or as plain text.
         format: ValueFormat = string("value.format").default("json").low();
     }
 }
@@ -47,14 +48,15 @@ settings! {
             .prefixed("reporter.error.topic.");
         /// The connector's name.
         connector: String = external("name");
-        /// Read only for a warning.
+        /// Has no effect. Setting it only produces a warning.
         servers: Option<String> = external(SERVERS);
         .ignore(&["reporter.*"]);
     }
 }
 
 impl ReporterConfig {
-    /// The warning for a configuration that names a cluster for its reporter topics.
+    /// Returns a warning if bootstrap servers are configured for the reporter topics. They are ignored, because those topics are always
+    /// in the worker's cluster.
     #[must_use]
     pub fn cluster_warning(&self) -> Option<Problem> {
         let message = format!(
@@ -86,14 +88,14 @@ impl ReporterConfig {
     }
 }
 
-/// A result topic or an error topic.
+/// A topic to which a sink connector reports the outcome of each record: either the result topic or the error topic.
 #[derive(Debug)]
 pub struct ReporterTopic {
     /// The reporter topic's name.
     pub name: String,
-    /// The partitions of a new topic.
+    /// The partition count to use if the topic has to be created.
     pub partitions: i32,
-    /// The replicas of a new topic.
+    /// The replication factor with which the reporter topic is created.
     pub replication_factor: Option<i16>,
     /// Whether it is the error topic, whose records also have the consumed value.
     pub is_for_errors: bool,
@@ -101,7 +103,8 @@ pub struct ReporterTopic {
 }
 
 impl ReporterTopic {
-    /// A record with this text. A long text is truncated, and the record then has the header `truncated`.
+    /// Builds a record for the reporter topic with `text` as its value. Text over the size limit is truncated, which the header
+    /// `truncated` indicates.
     #[must_use]
     pub fn record(self: &Arc<Self>, text: &[u8], status: Option<u16>) -> ReporterRecord {
         let mut headers = Vec::from_iter(status.map(|status| ("status_code", status.to_string())));
@@ -116,7 +119,8 @@ impl ReporterTopic {
     }
 }
 
-/// A record for a reporter topic. The worker adds the key and the origin of the consumed record.
+/// A record that a sink writes to a reporter topic to report the result for one consumed record. The worker adds the consumed record's
+/// key and origin.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ReporterRecord {

@@ -11,8 +11,8 @@ use crate::context::Context;
 use crate::put::PutContext;
 use crate::tables::SinkTables;
 
-/// A class of sink connectors. One that can run several tasks returns `max_tasks` configurations from
-/// [`Connector::task_configs`]; the tasks share the partitions as a consumer group.
+/// A sink connector plugin. A connector that can run several tasks returns `max_tasks` configurations from [`Connector::task_configs`];
+/// the tasks share the partitions as a consumer group.
 #[async_trait]
 pub trait SinkConnector: Connector {
     /// Connects to the external system and returns a sink task. After an outage the worker calls this again, and redelivers the records
@@ -33,7 +33,7 @@ pub trait SinkConnector: Connector {
 /// A running sink. The worker calls one method at a time. After an error it calls only `stop`.
 #[async_trait]
 pub trait SinkTask: Send {
-    /// Whether the worker is to call `set_topic`, which costs a Metadata request each time.
+    /// Whether the sink needs the worker to pass it topic metadata through `set_topic`. Each such call costs a Metadata request.
     fn needs_topics(&self) -> bool {
         false
     }
@@ -42,15 +42,15 @@ pub trait SinkTask: Send {
     /// partition's offsets move backwards.
     fn set_topic(&mut self, _topic: TopicInfo) {}
 
-    /// Writes or buffers records, which are in order within each partition. A record that can never be written is reported to
-    /// `put` and skipped; all others must be written or [deferred](PutContext::defer).
+    /// Writes or buffers records, which are in order within each partition. A record that can never be written is reported through the
+    /// `PutContext` and skipped; all others must be written or [deferred](PutContext::defer).
     ///
     /// A sink that sends several requests [acknowledges](PutContext::acknowledge) its progress after each, and checks
     /// [`PutContext::should_yield`] before the next.
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable>;
 
-    /// Called before offsets are committed, unless everything is durable already. With [`Flush::Final`] the task must afterwards
-    /// have forgotten what it does not report as durable: those records will be put again, here or in another task.
+    /// Flushes buffered records before offsets are committed; not called if all records are already durable. With [`Flush::Final`], the
+    /// task must discard the records that it does not report as durable, because they will be redelivered to this or another task.
     async fn flush(&mut self, _flush: Flush) -> Result<Durable> {
         Ok(Durable::All)
     }
@@ -91,12 +91,13 @@ pub struct SinkRecord {
     pub offset: i64,
 }
 
-/// The records that would survive a crash of the worker and of the external system. Only their offsets are committed.
+/// A sink task's report of which records are durable, meaning that they would survive a crash of the worker and of the external system.
+/// Only their offsets are committed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Durable {
     /// Every record that was put so far is durable.
     All,
-    /// No more records are durable than were reported before.
+    /// No further records have become durable since the sink's last report.
     Unchanged,
     /// In each listed partition, the records before the given offset are durable.
     Before(BTreeMap<Partition, i64>),

@@ -1,4 +1,4 @@
-//! Sources: from an external system into topics.
+//! The API for source connectors, which copy data from an external system into Kafka topics.
 
 use std::sync::Arc;
 
@@ -23,7 +23,8 @@ pub trait SourceConnector: Connector {
         context: Context,
     ) -> Result<Box<dyn SourceTask>>;
 
-    /// Whether a task that starts from any batch's offsets repeats and skips nothing. `exactly.once.support=required` needs it.
+    /// Whether a task that restarts from the source offsets of any batch neither repeats nor skips records. This must be true for
+    /// `exactly.once.support=required`.
     fn supports_exactly_once(&self, _properties: &Properties) -> bool {
         false
     }
@@ -68,9 +69,9 @@ pub trait SourceTask: Send {
         Ok(())
     }
 
-    /// Some records of the last batch, which had [`SourceBatch::confirm`], could not be transformed, converted or written. The
-    /// batch's offsets were discarded and its transaction aborted; a worker without transactions may have written other records of
-    /// it. The next poll should return again what is still to be sent.
+    /// Called when some records of the last batch, which set [`SourceBatch::confirm`], could not be transformed, converted or written.
+    /// The batch's offsets were discarded and its transaction aborted; without transactions, its other records may have been written. The
+    /// next poll should return the records that still need to be sent.
     async fn rejected(&mut self, _failures: &[RecordFailure]) -> Result<()> {
         Ok(())
     }
@@ -80,8 +81,8 @@ pub trait SourceTask: Send {
         Ok(())
     }
 
-    /// The source database's current log position, which is after every change visible to queries, including the server's identity.
-    /// `None`, with a warning, if the task cannot determine it.
+    /// Returns the current end of the source database's change log, together with the server's identity. Every change that is visible to
+    /// queries precedes this position. If the task cannot determine it, it reports a warning and returns `None`.
     async fn end_position(&mut self) -> Result<Option<Fields>> {
         Ok(None)
     }
@@ -112,7 +113,8 @@ pub trait SourceTask: Send {
     }
 }
 
-/// Receives the Kafka offsets of a source's records. It runs beside the task, on the producer's thread and not on tokio.
+/// Receives the Kafka offsets at which a source task's records were written. It runs concurrently with the task, on the producer's thread
+/// instead of the tokio runtime.
 #[async_trait]
 pub trait WriteObserver: Send {
     /// Kafka has acknowledged these records; those of one partition are in order. The worker commits their transaction and their
@@ -143,8 +145,8 @@ pub struct WrittenRun {
 pub struct SourceBatch {
     /// The polled records, in the order in which they are to be produced.
     pub records: Vec<Record>,
-    /// The position after these records, for the partitions that have moved. They are stored only after all records of this and
-    /// earlier batches. A batch may have offsets without records, and records without offsets.
+    /// The source offsets after this batch, for the source partitions whose position has changed. They are stored only after all records
+    /// of this and earlier batches are written. A batch may have offsets without records, or records without offsets.
     pub offsets: SourceOffsets,
     /// Whether a Kafka transaction may end after this batch.
     pub boundary: Boundary,
@@ -168,6 +170,6 @@ pub enum Boundary {
 pub struct RecordFailure {
     /// The failed record's index in [`SourceBatch::records`].
     pub index: usize,
-    /// Why.
+    /// The error message that explains why the record failed.
     pub message: String,
 }

@@ -43,7 +43,7 @@ pub trait SinkFixture {
     /// Builds the test record with this id.
     fn record(&self, id: u64) -> Record;
 
-    /// A record that can never be written, if there is such a thing.
+    /// Builds a test record that the sink always rejects; `None` if there is no such record for this sink.
     fn bad_record(&self) -> Option<Record> {
         None
     }
@@ -57,7 +57,8 @@ pub trait SinkFixture {
     async fn stored(&mut self) -> Vec<u64>;
 }
 
-/// Checks validation, order, restarts from stored offsets, and that uncommitted records come again.
+/// Runs the standard tests on a source connector: configuration validation, record order, restart from stored offsets, and redelivery of
+/// uncommitted records.
 pub async fn check_source(connector: &dyn SourceConnector, fixture: &mut impl SourceFixture) {
     fixture.append(1..101).await;
     let properties = check_settings(connector, fixture.properties()).await;
@@ -178,8 +179,8 @@ async fn start_after_crash(
     }
 }
 
-/// Polls until the item with id `last` arrives. If `stored` is given, commits each batch as the worker does, and also waits for offsets
-/// after that item.
+/// Polls a source task until the test record with id `last` arrives. If `stored` is given, commits each batch's source offsets to it as
+/// the worker does, and continues until that record is committed.
 async fn read(
     task: &mut dyn SourceTask,
     fixture: &impl SourceFixture,

@@ -50,9 +50,10 @@ pub struct CapturedTable {
     pub obstacle: Option<&'static str>,
     /// A sample snapshot (read) event for the table, in which every column is null or zero.
     pub blank: Record,
-    /// The `blank` example event, with the unavailable-value marker in each column that the database's log can omit.
+    /// A sample change event for this table, in which each column that the database's log can omit holds the marker for an unavailable
+    /// value. It is otherwise the same as `blank`.
     pub placeholders: Option<Record>,
-    /// The example records that the connector would emit for deleting the row in `blank`.
+    /// The records that the connector would emit if the sample row in the `blank` field were deleted.
     pub deletion: Vec<Record>,
 }
 
@@ -62,7 +63,8 @@ pub trait SinkTables: Send {
     /// Computes the effect that each record should have on the sink's tables, without modifying the user's tables.
     async fn effects(&mut self, records: &[SinkRecord]) -> Result<Vec<Effect>>;
 
-    /// Sends to `rows` every row of the destination tables that earlier calls of `effects` have referred to.
+    /// Reads every row of the sink's destination tables and sends it to `rows`. Only the tables to which earlier `effects` calls mapped
+    /// records are read.
     async fn scan(&mut self, rows: Sender<Vec<TableRow>>) -> Result<()>;
 }
 

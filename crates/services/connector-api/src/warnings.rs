@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-/// The most warnings of each kind in a status.
+/// The maximum number of warnings of each kind that a task's status shows.
 const MAX_SHOWN: usize = 20;
 /// The number of recent warnings that are remembered in order to suppress duplicates.
 const MAX_REMEMBERED: usize = 1024;

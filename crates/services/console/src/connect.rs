@@ -21,7 +21,7 @@ use crate::api::{ApiError, ErrorKind};
 use crate::error::Result;
 use crate::kafka::concurrently;
 
-/// The name of an external Connect cluster in the platform's report.
+/// The service name under which an external Kafka Connect cluster appears in the status report.
 pub(crate) const SERVICE: &str = "external-connect";
 const HIDDEN: &str = "[hidden]";
 /// Parts of the names of secret settings. Plugins do not always give them the type PASSWORD.

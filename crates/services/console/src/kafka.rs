@@ -1,4 +1,5 @@
-//! Requests to brokers with one principal's rights. Each has a time limit, and a refusal names the missing ACL.
+//! Sends the console's requests to brokers on behalf of one principal. Each request has a timeout, and an authorization error names the
+//! missing ACL.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -233,14 +234,14 @@ pub(crate) fn offset_in(offsets: &Offsets, partition: &TopicPartition) -> Option
     offsets.get(partition)?.as_ref().ok().map(|listed| listed.offset).filter(|offset| *offset >= 0)
 }
 
-/// The result for the one resource of a request.
+/// Extracts the single result of an admin request that named exactly one resource.
 pub(crate) fn only<K, T>(mut each: Each<K, T>) -> headwater_client::Result<T> {
     let missing =
         || headwater_client::Error::new(headwater_client::ErrorKind::Protocol, "The response has no result.");
     each.pop().ok_or_else(missing)?.1
 }
 
-/// The first failure among the results of a request.
+/// Checks that every item of an admin request succeeded, and otherwise returns the first error.
 pub(crate) fn all<K, T>(each: Each<K, T>) -> headwater_client::Result<()> {
     each.into_iter().try_for_each(|(_, outcome)| outcome.map(drop))
 }

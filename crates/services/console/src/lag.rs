@@ -1,4 +1,4 @@
-//! Groups of every kind with their offsets, and their lag in records and in time.
+//! Collects the offsets of groups of every type, and computes their lag both in records and in time.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Mutex;
@@ -17,10 +17,12 @@ use crate::records::{Chunk, Source};
 
 /// The maximum number of unread records that one lag measurement fetches for their timestamps. Later measurements fetch the rest.
 const MAX_LOOKUPS: usize = 256;
-/// The most lookups in remote storage in one measurement. They run concurrently, so an outage delays it by one fetch wait.
+/// The maximum number of record lookups in remote storage per consumer lag measurement. They run concurrently, so a remote storage outage
+/// delays the measurement by only one fetch timeout.
 const MAX_REMOTE_LOOKUPS: usize = 8;
 const LOOKUP_BYTES: usize = 4 << 10;
-/// A lookup gives up after this many fetches that had only markers and aborted records.
+/// The search for a group's next unconsumed record gives up after this many fetches that return only transaction markers and aborted
+/// records.
 const MAX_LOOKUP_FETCHES: usize = 4;
 const MAX_CACHED: usize = 100_000;
 
@@ -75,7 +77,8 @@ pub(crate) async fn list(kafka: &Kafka) -> Result<Vec<ListedGroup>> {
     Ok(groups)
 }
 
-/// Members and committed offsets. A group that fails has an error, and the others are not affected.
+/// Fetches the members and committed offsets of each group. A failure is recorded in that group's result and does not affect the other
+/// groups.
 pub(crate) async fn describe(kafka: &Kafka, groups: Vec<ListedGroup>) -> Vec<GroupState> {
     let describe = |listed: ListedGroup| {
         let kafka = kafka.clone();
@@ -256,8 +259,8 @@ impl NextRecords {
             source.download_timeout = Duration::ZERO;
             lookups.entry(key).or_insert((source, end, Vec::new())).2.push(position);
         }
-        // Prioritize the limited record lookups: first lags of at most two offsets, which may be only transaction markers, then the
-        // largest lags.
+        // Only `MAX_LOOKUPS` records are read to measure lag. Prefer partitions with a lag of at most two offsets, which may be only
+        // transaction markers, and then those with the largest lag.
         let mut lookups: Vec<_> = lookups.into_iter().collect();
         lookups.sort_by_key(|((_, _, first), (_, end, _))| (end - first > 2, first - end));
         lookups.truncate(MAX_LOOKUPS);
@@ -288,8 +291,8 @@ enum Lookup {
 }
 
 impl Lookup {
-    /// Adds this lookup's result to a group's partition position: the next record to consume, or a lag of zero. Returns false if the
-    /// result is unknown or outdated.
+    /// Updates a group's position with the result of looking up its next unconsumed record: stores that record, or sets the lag to zero
+    /// if there is none. Returns false if the result is unknown or outdated.
     fn apply(self, position: &mut Position) -> bool {
         match self {
             Self::Record(next) => position.next = Some(next),

@@ -26,7 +26,8 @@ impl LogBounds {
         Self { starts, ends, local_starts }
     }
 
-    /// The local start offset, if the partition has earlier records in remote storage.
+    /// Returns the offset below which the partition's records are only in remote storage, which is its local log start offset; `None` if
+    /// it has no such records.
     pub(crate) fn remote_end(&self, key: &TopicPartition) -> Option<i64> {
         let start = offset_in(&self.starts, key)?;
         offset_in(&self.local_starts, key).filter(|local_start| *local_start > start)

@@ -15,12 +15,13 @@ use headwater_serdes::RegistryClient;
 use crate::api::{ApiError, ErrorKind};
 use crate::error::Result;
 
-/// A client caches schemas, so this is how long a caller who lost a permission can still see them.
+/// How long the console reuses a schema registry client. Clients cache schemas, so a user who loses a permission can still see them for
+/// this long.
 const CLIENT_LIFETIME: Duration = Duration::from_secs(60);
 const MAX_CLIENTS: usize = 32;
 const TIMEOUT_MS: &str = "5000";
 
-/// The registry's clients, one for each set of credentials.
+/// The console's schema registry clients, one for each set of credentials.
 pub(crate) struct Registries {
     context: Context,
     url: Option<String>,

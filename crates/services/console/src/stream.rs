@@ -1,4 +1,4 @@
-//! A response body that a task writes while it is sent.
+//! A streaming HTTP response body, which a background task produces while it is being sent.
 
 use std::io;
 use std::pin::Pin;

@@ -9,7 +9,8 @@ use crate::feed::{FLIGHTS_PARTITIONS, FLIGHTS_TOPIC, INTERVAL};
 
 pub const GROUP: &str = "billing";
 
-/// Commits offset 0 in every partition. A group has no lag in a partition without a committed offset, and this consumer needs seconds to reach them all.
+/// Creates the billing consumer group by committing offset 0 for every partition, so that its lag is visible at once. A partition without
+/// a committed offset shows no lag, and the consumer would take seconds to commit for all of them.
 pub async fn create_group(admin: &SharedAdmin) -> Result<()> {
     let partition =
         |index| TopicPartition { topic: FLIGHTS_TOPIC.to_owned(), partition: PartitionIndex(index) };

@@ -15,7 +15,7 @@ pub const FLIGHTS_TOPIC: &str = "flights";
 pub const FLIGHTS_PARTITIONS: i32 = 3;
 pub const CANCELLATIONS_TOPIC: &str = "cancellations";
 
-/// The number of flights that are produced at the start. They include all of the first day.
+/// The number of flight records that the demo produces at startup. They include all flights of the sample data's first day.
 const BACKLOG: usize = 1_200;
 /// The interval between the flight records that the demo produces.
 pub const INTERVAL: Duration = Duration::from_millis(100);
@@ -28,7 +28,7 @@ pub struct Feed {
 }
 
 impl Feed {
-    /// Creates the topics and registers the schema.
+    /// Creates the demo's topics and registers the Avro schema of its flight records.
     pub async fn create(admin: &SharedAdmin, addresses: &Addresses) -> Result<Self> {
         for (name, partitions) in [(FLIGHTS_TOPIC, FLIGHTS_PARTITIONS), (CANCELLATIONS_TOPIC, 1)] {
             let configs =

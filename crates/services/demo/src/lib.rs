@@ -36,12 +36,12 @@ type Result<T> = std::result::Result<T, Error>;
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The addresses of an empty node that needs no authentication.
+/// The addresses of the node on which the demo runs. The node must be empty and must not require authentication.
 #[derive(Clone, Debug)]
 pub struct Addresses {
     /// The broker's address, as `HOST:PORT`.
     pub broker: String,
-    /// The URL of the console, below which the other services are.
+    /// The console's URL, which is also the base URL of the other HTTP services.
     pub services: String,
 }
 

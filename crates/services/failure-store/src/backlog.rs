@@ -24,7 +24,7 @@ pub struct Status {
     pub bytes: u64,
     /// The limit on the total size of the waiting and rejected records, in bytes.
     pub max_bytes: u64,
-    /// The last reason for which a record was not sent; `None` if no record waits.
+    /// The latest error that prevented a stored record from being sent; `None` if no records are waiting to be sent.
     pub last_error: Option<Error>,
 }
 
@@ -56,7 +56,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Backlog {
-    /// Starts sending what the store holds.
+    /// Starts resending the records in the failure store.
     pub fn start(store: Store, totals: Totals, max_bytes: u64, producers: ProducerBuilder) -> Arc<Self> {
         let topics: Vec<String> = totals.waiting.keys().cloned().collect();
         let backlog = Arc::new(Self {

@@ -1,4 +1,4 @@
-//! Why a record was neither sent nor stored.
+//! The errors returned when a record could be neither sent to Kafka nor saved in the local failure store.
 
 use headwater_client::Record;
 

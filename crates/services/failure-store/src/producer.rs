@@ -28,7 +28,7 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// A setting of the Kafka producer, such as `security.protocol`. `acks` is always `all`, and the timeouts follow from
+    /// Sets a Kafka producer setting, such as `security.protocol`. `acks` is always `all`, and the timeouts are derived from
     /// [`Builder::send_timeout`].
     pub fn set(self, name: &str, value: impl std::fmt::Display) -> Self {
         Self { producer: self.producer.set(name, value), ..self }
@@ -94,7 +94,8 @@ impl Drop for Inner {
 }
 
 impl DurableProducer {
-    /// Settings for a producer of this cluster with its store in this file. One producer at a time can use a file.
+    /// Returns a builder for a producer that keeps the records that it cannot send in the file at `path`. Only one producer at a time can
+    /// use that file.
     pub fn builder(bootstrap_servers: &str, path: impl Into<PathBuf>) -> Builder {
         Builder {
             producer: SharedProducer::builder(bootstrap_servers),
@@ -104,8 +105,9 @@ impl DurableProducer {
         }
     }
 
-    /// Sends a record, or stores it if that fails or if its topic has stored records. A record without a timestamp gets the current time.
-    /// Concurrent calls share batches and syncs, and have no order among each other.
+    /// Sends a record to Kafka. If that fails, or if earlier records for its topic are still in the local failure store, stores it there
+    /// for a later retry. A record without a timestamp gets the current time. Concurrent calls share batches and disk syncs, and their
+    /// order is undefined.
     ///
     /// # Errors
     /// The store is full or cannot be written, or the cluster rejects this record. The error returns the record.

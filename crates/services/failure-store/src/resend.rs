@@ -1,5 +1,5 @@
-//! Sends the stored records of one topic in order. Each topic has a task and a producer of its own, so one that is missing or
-//! forbidden delays no other.
+//! Resends one topic's locally stored records in order. Each topic has its own task and producer, so a missing or unauthorized topic does
+//! not delay the others.
 //!
 //! The resending producer is idempotent and has no delivery timeout, which preserves order: a record cannot expire while a later one is
 //! written.
@@ -54,7 +54,7 @@ impl Resender {
     /// old one.
     async fn send_all(&mut self) -> Result<(), Error> {
         let producer = self.backlog.producers.clone().build()?;
-        // Send the first record alone, because each record has its own timeout until the topic's metadata is known.
+        // Send the first record alone. Until the new producer has the topic's metadata, every record would wait for its own timeout.
         self.singles = self.singles.max(1);
         while !self.backlog.is_closed() {
             let records = self

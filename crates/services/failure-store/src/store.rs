@@ -1,4 +1,5 @@
-//! The SQLite file. Every call blocks, and every change is synced before it returns.
+//! The SQLite database of the failure store, which keeps records that could not be sent to Kafka. Every call blocks, and every change is
+//! synced before it returns.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::OpenOptionsExt as _;

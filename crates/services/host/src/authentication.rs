@@ -21,7 +21,8 @@ use crate::settings::Settings;
 
 /// The maximum number of authenticated callers in the cache. Each holds a broker connection.
 const MAX_CACHED: usize = 256;
-/// The most checks at the broker at one time, so that wrong passwords cannot use up its connections.
+/// The maximum number of concurrent credential checks against the broker, so that requests with wrong passwords cannot exhaust its
+/// connections.
 const MAX_CHECKS: usize = 16;
 
 /// The authentication cache's key: the SHA-256 of the `Authorization` header. Hashing prevents lookup timing from leaking the password.

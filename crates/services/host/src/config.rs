@@ -60,7 +60,7 @@ pub const HOST_SETTINGS: &[Definition] = &[
     password("ssl.truststore.certificates", NULL).doc("The CAs in PEM, in place of a file."),
 ];
 
-/// Whether a key of a node's file belongs to the host or to a service of the table.
+/// Whether a setting in a node's configuration file belongs to the service host or to one of the services in `table`.
 #[must_use]
 pub fn is_setting(table: &[&Service], key: &str) -> bool {
     let section = key.strip_prefix("headwater.").and_then(|rest| rest.split_once('.'));
@@ -73,7 +73,8 @@ pub struct Options {
     /// The names of the services to run; all if empty. If exactly one is named, it is served at the root URL path instead of under its
     /// prefix.
     pub names: Vec<String>,
-    /// `headwater.services.*` and `headwater.NAME.*`. A service that is named alone also takes its keys without the prefix.
+    /// The settings of the service host (`headwater.services.*`) and of each service (`headwater.NAME.*`). If only one service is
+    /// selected, its settings may omit the prefix.
     pub settings: Properties,
     /// The properties of the services' own Kafka clients. With a SASL protocol, callers have to authenticate.
     pub client: Properties,
@@ -109,7 +110,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// Validates the options against a table of services.
+    /// Builds and validates the host's configuration from `options`. `table` lists the available services.
     ///
     /// # Errors
     /// An unknown service, an invalid setting, or a public address that is neither secured nor allowed.
@@ -162,7 +163,8 @@ impl Config {
         if self.alone.is_some() { "" } else { service.prefix }
     }
 
-    /// Whether callers have to authenticate: only a broker with SASL can check their credentials.
+    /// Whether HTTP callers must authenticate. True if the connection to the brokers uses SASL, because only then can a broker verify
+    /// their credentials.
     pub(crate) fn authenticates(&self) -> bool {
         let protocol = self.options.client.get("security.protocol");
         protocol.is_some_and(|protocol| protocol.trim().to_ascii_uppercase().starts_with("SASL"))

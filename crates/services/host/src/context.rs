@@ -48,7 +48,7 @@ pub(crate) struct Common {
     pub(crate) audit: Option<Arc<AuditLog>>,
     pub(crate) own_authorization: Option<HeaderValue>,
     pub(crate) client_properties: Properties,
-    /// The running services' names and prefixes.
+    /// The name and URL path prefix of each running service.
     pub(crate) prefixes: Vec<(&'static str, &'static str)>,
     pub(crate) metrics: Metrics,
     pub(crate) reporters: Reporters,
@@ -58,7 +58,8 @@ pub(crate) struct Common {
     pub(crate) directory: Option<PathBuf>,
     /// The services' state directory for this cluster, initialized on first use.
     pub(crate) state: OnceCell<PathBuf>,
-    /// The work that services register for resumption while they start; `None` once all services have started.
+    /// The background tasks that services register during startup, to be run if they have stored state to resume. `None` once all
+    /// services have started.
     pub(crate) stored_work: Mutex<Option<Vec<StoredWork>>>,
 }
 
@@ -97,7 +98,7 @@ impl Context {
         &self.settings
     }
 
-    /// Clients that authenticate as the services' principal, on a thread of this service.
+    /// The Kafka clients that authenticate as the services' own principal. They run on a thread of this service.
     #[must_use]
     pub fn clients(&self) -> &Clients {
         &self.clients
@@ -218,7 +219,8 @@ impl Context {
         self.common.directory.as_deref()
     }
 
-    /// Whether an earlier run left a [state directory](Self::state_directory). It asks no broker, and blocks on the file system.
+    /// Whether an earlier run of this service left a [state directory](Self::state_directory). This does blocking file I/O, but sends no
+    /// request to a broker.
     #[must_use]
     pub fn has_state(&self) -> bool {
         self.common.directory.as_ref().is_some_and(|directory| state_directory::exists(directory, self.name))
@@ -263,7 +265,8 @@ impl Context {
         stored_work.as_mut().expect("stored work is declared in the service's start").push(work);
     }
 
-    /// Adds a service's state to `/platform`. `collect` runs on demand, one call at a time, while `state` exists.
+    /// Registers `collect`, which supplies a service's status for the `/platform` HTTP endpoint. It is called on demand, one call at a
+    /// time, until `state` is dropped.
     pub fn add_report<S, F>(&self, name: &'static str, state: &Arc<S>, collect: fn(Arc<S>) -> F)
     where
         S: Send + Sync + 'static,
@@ -273,7 +276,8 @@ impl Context {
         self.common.reporters.add(name, Box::new(move || Some(Box::pin(collect(state.upgrade()?)))));
     }
 
-    /// The unrestricted reports of the other services, for a service whose own report builds on them.
+    /// Collects the status reports of all other services, without filtering by permissions, so that this service can use them in its own
+    /// report.
     #[boxed(Send)]
     pub async fn other_reports(&self) -> Report {
         Report { services: self.common.reporters.collect(Some(self.name)).await, ..Report::default() }

@@ -1,4 +1,4 @@
-//! Cookies that scripts cannot read, and the random tokens in them.
+//! Handles `HttpOnly` cookies, which browser scripts cannot read, and the random tokens that they carry.
 
 use std::time::Duration;
 

@@ -49,7 +49,7 @@ pub struct Host {
     url: String,
 }
 
-/// The parts of a configuration that come from files.
+/// The parts of the service host's configuration that require reading files: the Kafka client, TLS, peer and OIDC setup.
 struct LoadedFiles {
     base: BaseConfig,
     tls: Option<ServerTls>,
@@ -71,7 +71,8 @@ impl LoadedFiles {
 }
 
 impl Config {
-    /// Reads the key store and the client's files, so that a node finds at its start what would fail each of its child processes.
+    /// Checks that the key store and the Kafka client's files can be loaded. A node thus reports a bad file at startup, instead of
+    /// starting service processes that all fail.
     ///
     /// # Errors
     /// A configured file cannot be used; the error says which and why.
@@ -220,8 +221,8 @@ fn start_services(config: &Config, base: &BaseConfig, common: &Arc<Common>) -> V
         .collect()
 }
 
-/// Resumes the services' stored work whose state topics exist, and checks for the other topics every `interval` unless it is zero. The
-/// admin client and its thread are dropped on return.
+/// Resumes the work, such as connectors and queries, of each service whose state topic exists. Checks again for the missing topics every
+/// `interval`, unless it is zero. The admin client and its thread are dropped on return.
 async fn resume(base: BaseConfig, tasks: Tasks, mut stored_work: Vec<StoredWork>, interval: Duration) {
     let clients = Clients::new(&base, "host");
     loop {

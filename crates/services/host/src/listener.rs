@@ -62,7 +62,7 @@ impl Listeners {
         }
     }
 
-    /// The address that this services host advertises to other instances.
+    /// Returns the address at which other instances can reach this process's HTTP services.
     pub(crate) fn advertised(&self, config: &Config) -> HostPort {
         let host = match &config.advertised {
             Some(advertised) if advertised.port != 0 => return advertised.clone(),

@@ -44,7 +44,8 @@ impl Peers {
         })
     }
 
-    /// A client outside a host, which trusts the CAs of these `ssl.truststore.*` properties, or else the system's.
+    /// Creates an HTTP client for use outside the service host process. It trusts the CAs given by the `ssl.truststore.*` properties, or
+    /// else the system's CAs.
     ///
     /// # Errors
     /// The properties are invalid.

@@ -137,8 +137,8 @@ pub(crate) async fn restrict(mut report: Report, caller: &Caller) -> Result<Repo
     Ok(report)
 }
 
-/// Writes the reported problems as metrics. Every problem kind has a sample with an empty subject label; without `names_subjects`, that
-/// sample counts all problems of the kind.
+/// Writes the number of reported problems of each kind as a metric. With `names_subjects`, the counts are split by the affected resource,
+/// in the `subject` label. Every kind always has a sample with an empty `subject`.
 pub(crate) fn write_metrics(report: &Report, names_subjects: bool, text: &mut Text) {
     const PROBLEMS: &str = "headwater_services_problems";
     const UNKNOWN: &str = "headwater_services_state_unknown";

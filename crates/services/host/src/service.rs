@@ -15,15 +15,15 @@ pub struct Service {
     /// The service's path prefix on the shared port, such as `/registry`; empty for the service at the root. The router sees paths
     /// without it.
     pub prefix: &'static str,
-    /// Builds the router. It runs at the host's start, inside the runtime, and must do no IO: an unused service costs nothing.
-    /// Stored work is resumed through [`Context::resume_if_topic_exists`].
+    /// Builds the service's HTTP router. It is called inside the async runtime when the host starts, and must do no I/O, so that an
+    /// unused service costs nothing. To resume work stored by an earlier run, use [`Context::resume_if_topic_exists`].
     pub start: fn(Context) -> Router,
     /// The service's conventional port, such as 8081 for the schema registry.
     pub usual_port: Option<u16>,
     /// Whether, with `usual.ports`, a conflict on the service's conventional port is only a warning. This keeps a newly added service
     /// from breaking the startup of existing installations.
     pub is_usual_port_optional: bool,
-    /// The environment variable in which `headwater run --services` passes its URL.
+    /// The environment variable in which `headwater run --services` passes this service's URL.
     pub url_variable: Option<&'static str>,
     /// The service's settings, named without its prefix.
     pub settings: &'static [Definition],
@@ -33,14 +33,15 @@ pub struct Service {
     /// Whether a request to this path uploads a file that need not be JSON. The host does not limit the nesting of such a body, so its
     /// handler must.
     pub is_upload: fn(&str) -> bool,
-    /// Renders an [`HttpError`]: the host's refusals, axum's rejections, and those that handlers return.
+    /// Converts an [`HttpError`] to this service's error response. It is used for errors from the service host, from axum and from the
+    /// request handlers.
     pub error_response: fn(&HttpError) -> Response,
-    /// Paths, such as `/subjects`, that the shared port also routes to this service without the prefix, with all below them.
-    /// They are for clients that cannot be given a base path.
+    /// Paths, such as `/subjects`, that the shared HTTP port also routes to this service when the URL lacks the service's prefix. Their
+    /// subpaths are included. They are for clients that cannot be given a base path.
     pub root_paths: &'static [&'static str],
-    /// For a service with pages: the paths that need no credentials, such as assets and the sign-in. There a handler finds a
-    /// `Caller` in the request's extensions only if the credentials are valid. Such a service accepts the session cookie of
-    /// [`Context::sign_in`], and its 401 does not open the browser's password dialog.
+    /// Set for a service with web pages: returns whether a path needs no credentials, as for assets and the sign-in page. On those paths,
+    /// the request's extensions contain a `Caller` only if valid credentials were sent. Such a service accepts the session cookie of
+    /// [`Context::sign_in`], and its 401 responses do not open the browser's password dialog.
     pub open_paths: Option<fn(&str) -> bool>,
 }
 

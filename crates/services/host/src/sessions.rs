@@ -1,4 +1,5 @@
-//! Sessions of browsers. A cookie refers to credentials that stay in memory and are checked like any others.
+//! Browser sessions. A session cookie identifies credentials that the server keeps in memory and verifies like credentials sent with a
+//! request.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

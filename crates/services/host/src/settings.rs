@@ -72,7 +72,7 @@ impl Settings {
         }
     }
 
-    /// A list; empty if it is neither set nor has a default.
+    /// Returns the value of a list setting; empty if the setting is not set and has no default.
     #[must_use]
     pub fn list(&self, name: &str) -> &[String] {
         match self.value(name) {
@@ -96,7 +96,7 @@ impl Settings {
         *value
     }
 
-    /// An integer as a count or a size; a negative one is 0.
+    /// Reads an integer setting as a count or size; a negative value gives 0.
     #[must_use]
     pub fn size(&self, name: &str) -> usize {
         usize::try_from(self.integer(name)).unwrap_or(0)

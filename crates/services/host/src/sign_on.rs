@@ -53,7 +53,7 @@ pub struct SignOnResponse {
     iss: Option<String>,
 }
 
-/// The state of single sign-on in one host.
+/// The single sign-on state of one service host: the identity provider and the pending sign-in attempts.
 pub(crate) struct RelyingParty {
     provider: Arc<Provider>,
     /// The pending sign-in attempts, oldest first.
@@ -232,7 +232,8 @@ impl<'a> SignOn<'a> {
         )
     }
 
-    /// Why this browser's last sign-on failed, and the value of `Set-Cookie` that clears it.
+    /// Reads from a cookie why this browser's last single sign-on attempt failed. Returns the reason and a `Set-Cookie` value that
+    /// deletes the cookie.
     #[must_use]
     pub fn take_failure(&self, headers: &HeaderMap) -> Option<(String, HeaderValue)> {
         let cookie = &self.party.failure_cookie;

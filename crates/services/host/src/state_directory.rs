@@ -1,4 +1,5 @@
-//! The services' local state: `DIR.services/headwater-state/CLUSTER_ID/SERVICE`. All else in `DIR.services` is the user's.
+//! The directory for each service's local state: `DIR.services/headwater-state/CLUSTER_ID/SERVICE`. All other files in `DIR.services`
+//! belong to the user.
 
 use std::fs;
 use std::io;
@@ -7,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 const STATE: &str = "headwater-state";
 
-/// Creates the directory of a cluster's state, and deletes the state of other clusters.
+/// Creates the services' state directory for this cluster id, and deletes the state directories of other cluster ids.
 pub(crate) fn open(directory: &Path, cluster_id: &str) -> io::Result<PathBuf> {
     let (state, name) = (directory.join(STATE), file_name(cluster_id));
     create(&state.join(&name))?;

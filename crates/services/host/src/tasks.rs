@@ -1,4 +1,4 @@
-//! Named tasks: work that outlives a request.
+//! Runs named background tasks, for work that continues after the request that started it.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -8,7 +8,7 @@ use tokio::runtime::Handle;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// How a named task ends.
+/// The result of a service's background task.
 pub type TaskResult = Result<(), Box<dyn std::error::Error + Send + Sync>>;
 
 /// The state of all background tasks that share a name.
@@ -18,7 +18,7 @@ struct Record {
     has_failed: bool,
 }
 
-/// The named tasks of a host; cheap to clone.
+/// The service host's named background tasks. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Tasks {
     runtime: Handle,
@@ -91,7 +91,7 @@ impl Tasks {
         self.records().iter().filter(|(_, record)| filter(record)).map(|(name, _)| name.clone()).collect()
     }
 
-    /// Cancels the tokens and waits for all tasks.
+    /// Signals all background tasks to stop, and waits until they have ended.
     pub(crate) async fn stop(&self) {
         self.shutdown.cancel();
         self.tracker.close();

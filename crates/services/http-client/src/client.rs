@@ -1,4 +1,4 @@
-//! Sends a request and reads its response, within limits.
+//! An HTTP client that enforces timeouts and a maximum response size.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Describes a proxy. The password is used only if a user is given.
+    /// Creates the settings for an HTTP proxy. The password is used only if a user is given.
     #[must_use]
     pub fn new(url: Url, user: Option<&str>, password: &Secret) -> Self {
         Self { url, credentials: user.map(|user| (user.to_owned(), password.expose().to_owned())) }
@@ -34,7 +34,7 @@ impl Proxy {
 }
 
 settings! {
-    /// The settings of a proxy. Connectors differ in the name of the user's.
+    /// The HTTP proxy settings. `user_setting` is the name of the setting for the proxy user, which differs between connectors.
     pub struct ProxyConfig(user_setting: &str) {
         .group("Proxy");
         /// The host of an HTTP proxy.
@@ -43,7 +43,7 @@ settings! {
         port: u16 = int("port").default(8080).between(0, 65_535).low();
         /// The user for the proxy's basic authentication.
         user: Option<String> = string(user_setting).low();
-        /// That user's password.
+        /// The password for basic authentication with the proxy.
         password: Secret = password("password").low();
     }
 }
@@ -78,7 +78,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// 10 s to connect, 60 s for a request, responses of up to 32 MiB, and no proxy.
+    /// Creates the default options: a 10 s connect timeout, a 60 s request timeout, a 32 MiB response size limit, and no proxy.
     #[must_use]
     pub fn new(tls: Tls) -> Self {
         let (connect_timeout, request_timeout) = (Duration::from_secs(10), Duration::from_secs(60));
@@ -94,7 +94,7 @@ pub struct Client {
 }
 
 impl Client {
-    /// It connects at the first request.
+    /// Creates an HTTP client. It does not connect until the first request.
     ///
     /// # Errors
     /// The proxy's URL is invalid.
@@ -205,7 +205,8 @@ impl Client {
     }
 }
 
-/// The request to send next. After 301, 302 and 303 other clients turn a POST into a GET, whose success would hide a lost record.
+/// Builds the request that follows a redirect, or returns `None` if it must not be followed. Only a GET follows 301, 302 and 303: turning
+/// a POST into a GET, as other clients do, could succeed without delivering the record.
 fn redirected(mut request: Request, response: &Response) -> Option<Request> {
     let is_repeatable = match response.status {
         StatusCode::TEMPORARY_REDIRECT | StatusCode::PERMANENT_REDIRECT => true,

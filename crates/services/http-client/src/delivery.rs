@@ -12,7 +12,7 @@ use crate::retry::Retries;
 /// The external HTTP API to which a sink connector delivers records.
 #[async_trait]
 pub trait Destination: Send {
-    /// Sends one request with as many of the first records as fit, at least one.
+    /// Sends one HTTP request with as many records from the start of `records` as fit, but at least one.
     async fn send(&mut self, records: &[SinkRecord]) -> Exchange;
 
     /// Whether `send` skips this record instead of delivering it to the destination.
@@ -20,7 +20,7 @@ pub trait Destination: Send {
         false
     }
 
-    /// Skips or reports a record that the API refuses.
+    /// Handles a record that the destination's HTTP API rejected, by skipping it or reporting it as a bad record.
     ///
     /// # Errors
     /// Bad records are not tolerated.
@@ -80,7 +80,7 @@ impl<D: Destination> Delivery<D> {
         }
     }
 
-    /// Backs off after a failed exchange. Returns whether to repeat it.
+    /// Returns whether a failed HTTP request should be retried, after waiting for the back-off.
     async fn retries(&mut self, exchange: &Exchange, put: &mut PutContext) -> bool {
         let (Err(error), true) = (&exchange.result, exchange.is_retried) else { return false };
         self.context.set_retrying(Some(error.clone()));

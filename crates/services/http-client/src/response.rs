@@ -1,4 +1,4 @@
-//! A complete response, and what its status means for a connector.
+//! A fully read HTTP response, and the conversion of its status code to a connector error.
 
 use std::fmt;
 use std::time::{Duration, SystemTime};
@@ -24,7 +24,7 @@ pub struct Response {
     pub status: StatusCode,
     /// The response headers.
     pub headers: HeaderMap,
-    /// The body. That of an error may be truncated.
+    /// The response body. For an error response it may be truncated.
     pub body: Vec<u8>,
     /// The URL from which this response was received.
     pub url: Url,
@@ -50,7 +50,7 @@ impl Response {
         httpdate::parse_http_date(self.header(DATE.as_str())?).ok()
     }
 
-    /// The wait that `Retry-After` requests, in seconds or as a date.
+    /// Returns the delay requested by the `Retry-After` header, which may contain a number of seconds or a date.
     #[must_use]
     pub fn retry_after(&self) -> Option<Duration> {
         let text = self.header(RETRY_AFTER.as_str())?.trim();

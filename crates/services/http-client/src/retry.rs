@@ -26,7 +26,7 @@ pub struct Retries {
 }
 
 impl Retries {
-    /// At most `max_retries` attempts after the first. The back-off doubles each time.
+    /// Creates the retry state of a request, allowing at most `max_retries` attempts after the first. The back-off doubles each time.
     #[must_use]
     pub fn new(max_retries: u32, backoff: Duration) -> Self {
         let first = backoff.min(MAX_RETRY_AFTER);
@@ -34,16 +34,16 @@ impl Retries {
         Self { max_retries, failures: 0, backoff, waited: Duration::ZERO }
     }
 
-    /// Waits after a failed attempt, and returns whether to make another. `retry_after` is obeyed after the last attempt too,
-    /// because the worker's next attempt would come too early.
+    /// Waits after a failed HTTP request, and returns whether to retry it. The server's `retry_after` delay is observed even after the
+    /// last attempt, because the Connect worker's own retry would otherwise come too early.
     pub async fn wait(&mut self, retry_after: Option<Duration>) -> bool {
         let (wait, is_repeated) = self.next(retry_after);
         tokio::time::sleep(wait).await;
         is_repeated
     }
 
-    /// Waits before a retry like [`Self::wait`], but within the time budget of a `put`. Check [`PutContext::should_yield`] before the
-    /// next attempt.
+    /// Waits before a retry like [`Self::wait`], but within the time limit of the sink task's current `put` call. Check
+    /// [`PutContext::should_yield`] before the next attempt.
     pub async fn back_off(&mut self, retry_after: Option<Duration>, put: &mut PutContext) -> bool {
         let (wait, is_repeated) = self.next(retry_after);
         put.back_off(wait).await;

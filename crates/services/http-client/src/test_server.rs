@@ -54,7 +54,7 @@ impl Reply {
         Self(hyper::Response::builder().status(status).body(body.to_string()).expect("a valid status"))
     }
 
-    /// The same response with another header.
+    /// Adds a header to the response.
     #[must_use]
     pub fn header(mut self, name: &'static str, value: &str) -> Self {
         self.0.headers_mut().append(name, value.parse().expect("a valid header value"));

@@ -12,7 +12,8 @@ use headwater_tls::{Authorities, ClientTerms, Identity, MAX_STORE_BYTES, Protoco
 
 const STORE_TYPES: &[&str] = &["JKS", "PKCS12", "PEM"];
 
-/// Read once, as by a JVM: every validation and every restart of a task would otherwise parse over a hundred certificates.
+/// The system's trusted CA certificates. They are loaded once per process, as in a JVM, because otherwise every connector validation and
+/// task restart would parse over a hundred certificates.
 static SYSTEM_CAS: LazyLock<Authorities> =
     LazyLock::new(|| Authorities::load(None, &read).expect("a system without CAs trusts none"));
 
@@ -40,7 +41,7 @@ settings! {
         key: Secret = password("ssl.keystore.key").low();
         /// The password of the private key.
         key_password: Secret = password("ssl.key.password").low();
-        /// By default TLSv1.2 and TLSv1.3.
+        /// The enabled TLS protocol versions; by default TLSv1.2 and TLSv1.3.
         protocols: Named<Vec<String>> = list("ssl.enabled.protocols").low();
         /// The allowed cipher suites; by default all.
         cipher_suites: Vec<String> = list("ssl.cipher.suites").low();
@@ -55,7 +56,8 @@ settings! {
 }
 
 impl TlsConfig {
-    /// For Kafka's rules about stores, which brokers and clients share and which look up settings by name.
+    /// Looks up a key store or trust store setting by its Kafka name, for the store configuration code that is shared with brokers and
+    /// Kafka clients.
     fn store_setting(&self, name: &str) -> Option<String> {
         let text: &str = match name {
             "ssl.truststore.location" => &self.trust_store,
@@ -79,7 +81,7 @@ impl TlsConfig {
 pub struct Tls(pub(crate) ClientTerms);
 
 impl Tls {
-    /// Reads the stores, which must be in allowed directories.
+    /// Loads the TLS key store and trust store. Their files must be in directories that connectors are allowed to read.
     ///
     /// # Errors
     /// A store is unusable, or no protocol version or cipher suite is known.
@@ -101,7 +103,7 @@ impl Tls {
         }))
     }
 
-    /// The system's CAs, and no client certificate.
+    /// Creates a TLS configuration that trusts the system's CAs and has no client certificate.
     #[must_use]
     pub fn system() -> Self {
         Self(ClientTerms {

@@ -1,4 +1,4 @@
-//! URLs from settings, and text inside URLs.
+//! Parses URLs from settings, and percent-encodes text for use in URLs.
 
 use headwater_connect_data::{ConnectError, Result};
 use reqwest::Url;
@@ -14,7 +14,7 @@ pub fn parse_url(text: &str) -> Result<Url> {
     })
 }
 
-/// [`parse_url`] for `Validator::Custom`. An empty value is valid.
+/// Validates a URL setting with [`parse_url`], in the form that `Validator::Custom` takes. An empty value is valid.
 ///
 /// # Errors
 /// Why the value is refused.
@@ -22,7 +22,7 @@ pub fn check_url(text: &str) -> Result<(), String> {
     if text.is_empty() { Ok(()) } else { parse_url(text).map(drop).map_err(|error| error.to_string()) }
 }
 
-/// The scheme, host and port: the part of a URL that may be shown.
+/// Returns a URL's scheme, host and port, which are safe to display because they contain no credentials.
 #[must_use]
 pub fn origin(url: &Url) -> String {
     url.origin().ascii_serialization()

@@ -33,7 +33,8 @@ pub fn percent_encode(text: &str) -> PercentEncode<'_> {
     utf8_percent_encode(text, RESERVED)
 }
 
-/// Also encodes dots and tildes, so that the result is never `..`. Stored directory names depend on this set.
+/// Percent-encodes a name, including dots and tildes, so that the result is never `..`. The set of encoded characters must not change,
+/// because directory names on disk depend on it.
 pub fn percent_encode_name(text: &str) -> PercentEncode<'_> {
     const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
     utf8_percent_encode(text, RESERVED)

@@ -35,7 +35,7 @@ use headwater_client::shared::ConsumerRecord;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error, Transaction};
 
-/// The statements that create the tables, for a migration tool.
+/// The SQL statements that create this library's deduplication tables, for use with a database migration tool.
 pub const TABLES: &str = "\
 CREATE TABLE IF NOT EXISTS consumed_ids (
     consumer text NOT NULL,
@@ -126,7 +126,8 @@ pub async fn claim_offset(
     if transaction.execute_typed(CLAIM_OFFSET, &parameters).await? == 1 {
         return Ok(true);
     }
-    // Check the topic id in a separate statement, which also sees a concurrent transaction that the offset update had to wait for.
+    // Check whether the topic was recreated. Use a separate SQL statement, so that it also sees the changes of a concurrent transaction
+    // that the offset update had to wait for.
     if transaction.execute_typed(CHECK_TOPIC_ID, &parameters).await? == 1 {
         let raise = format!(
             "DO $$ BEGIN RAISE SQLSTATE '{TOPIC_REPLACED_SQLSTATE}' USING MESSAGE = current_setting('headwater.claim_error'); END $$"
@@ -136,15 +137,15 @@ pub async fn claim_offset(
     Ok(false)
 }
 
-/// Whether [`claim_offset`] failed because the topic has a new id. The error's source has the remedy. Stop the consumer: the record
-/// may have been applied before, so it must not become a dead letter that is redriven.
+/// Whether [`claim_offset`] failed because the topic id has changed. The error's source explains how to recover. In that case, stop the
+/// consumer instead of sending the record to a dead-letter topic: it may already have been applied, and a redrive would apply it again.
 #[must_use]
 pub fn is_topic_replaced(error: &Error) -> bool {
     error.code().is_some_and(|state| state.code() == TOPIC_REPLACED_SQLSTATE)
 }
 
-/// Deletes the ids that were recorded more than `age` ago, and returns their number. Choose an age above the retention of the topic
-/// and of its dead letters.
+/// Deletes the deduplication ids that were recorded more than `age` ago, and returns how many were deleted. `age` should exceed the
+/// retention of the topic and of its dead-letter topic.
 ///
 /// # Errors
 /// The database's error.

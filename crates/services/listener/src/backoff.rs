@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Spring Kafka's limit for an exponential back-off.
 const DEFAULT_MAX_DELAY: Duration = Duration::from_secs(30);
 
-/// A number of retries and their delays. A record is attempted once more than it is retried.
+/// A retry policy: the number of retries after a record's first attempt, and their delays.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Backoff {
     initial: Duration,
@@ -18,7 +18,7 @@ impl Backoff {
     /// No retries.
     pub const NONE: Backoff = Backoff::fixed(Duration::ZERO, 0);
 
-    /// The same delay before each retry.
+    /// Creates a back-off policy with up to `retries` retries and the same delay before each.
     #[must_use]
     pub const fn fixed(delay: Duration, retries: u32) -> Backoff {
         Backoff { initial: delay, multiplier: 1.0, max_delay: delay, retries }

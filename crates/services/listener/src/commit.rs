@@ -71,7 +71,8 @@ fn note_committed(partitions: &mut Partitions, offsets: &Offsets) {
 impl Committer {
     /// Commits, for each partition, the offset before which all records are finished.
     pub async fn commit(&mut self, consumer: &SharedConsumer, partitions: &mut Partitions) -> Result<()> {
-        // Read the offsets before taking the output, so that the output of every record before them is included.
+        // Read the offsets to commit before taking the handlers' output records, so that all output for the records below those offsets
+        // is included.
         let offsets = advanced(partitions, Partition::finished_to);
         match self {
             Committer::Plain(producer) => {

@@ -26,7 +26,7 @@ pub struct Message<T> {
 }
 
 impl<T> Message<T> {
-    /// Counts the deliveries through retry topics: 1 in the source topic, 2 in the first retry topic.
+    /// Returns the record's delivery attempt number: 1 if it was read from the source topic, 2 from the first retry topic, and so on.
     #[must_use]
     pub fn delivery(&self) -> u32 {
         route::attempts(&self.record)

@@ -1,4 +1,4 @@
-//! The settings of a listener, its start and its shutdown.
+//! Configures, starts and stops a listener, which consumes records and passes them to the application's handler.
 
 use std::error::Error as StdError;
 use std::marker::PhantomData;
@@ -56,7 +56,7 @@ impl Listener {
         }
     }
 
-    /// A setting of the listener's Kafka clients, such as `security.protocol`.
+    /// Sets a property of the listener's Kafka clients, such as `security.protocol`.
     pub fn set(mut self, name: &str, value: impl ToString) -> Listener {
         self.properties.insert(name.to_owned(), value.to_string());
         self
@@ -76,14 +76,15 @@ impl Listener {
         self
     }
 
-    /// Errors of type `E`, also as the source of another error, skip all retries and go straight to the dead-letter topic.
+    /// Sends a record directly to the dead-letter topic, without retries, if its handler fails with an error of type `E` or an error
+    /// caused by one.
     pub fn never_retry<E: StdError + 'static>(mut self) -> Listener {
         self.policy.permanent_kinds.push(|error| error.is::<E>());
         self
     }
 
-    /// Retries through a topic for each delay. Later records do not wait, so the order of a key is lost. There are no retries in place
-    /// then, unless [`Listener::retry`] or [`Listener::retry_on`] sets them.
+    /// Retries failed records through retry topics, one for each back-off delay. Later records do not wait, so per-key ordering is lost.
+    /// Blocking retries are then disabled, unless [`Listener::retry`] or [`Listener::retry_on`] configures them.
     pub fn retry_topics(mut self, backoff: Backoff) -> Listener {
         self.policy.retry_topics = Some(backoff);
         self
@@ -102,7 +103,8 @@ impl Listener {
         self
     }
 
-    /// Handles different keys of a partition in parallel, with at most `calls` handler calls at a time. By default each partition has one.
+    /// Handles different keys of a partition in parallel, with at most `calls` handler calls at a time. By default, each partition has
+    /// only one handler call at a time.
     pub fn parallel_keys(mut self, calls: usize) -> Listener {
         self.policy.parallel_keys = Some(calls.clamp(1, Semaphore::MAX_PERMITS));
         self
@@ -123,8 +125,8 @@ impl Listener {
         self.start_stages(EachRecord(format, handler, PhantomData)).await
     }
 
-    /// As [`Listener::start`], with up to 500 consecutive records of one partition in a call. If a call fails, each of its records gets a
-    /// call of its own, and only those that fail there are retried.
+    /// Like [`Listener::start`], but passes the handler a batch of up to 500 consecutive records of one partition. If a batch fails, the
+    /// handler is called for each record separately, and only the records that fail again are retried.
     ///
     /// # Errors
     /// As [`Listener::start`]. Batches cannot be combined with [`Listener::parallel_keys`].

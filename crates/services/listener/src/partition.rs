@@ -1,4 +1,4 @@
-//! The unfinished records of an assigned partition, in one queue or in a queue for each key.
+//! Queues an assigned partition's records until they are fully processed, either in a single queue or in one queue per record key.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -10,7 +10,8 @@ use headwater_client::shared::ConsumerRecord;
 use headwater_client::{Record, Uuid};
 use tokio::sync::watch;
 
-/// Fetching of a partition pauses once this many records (or bytes) are unprocessed, or cannot be committed until an earlier record is.
+/// The maximum number of a partition's records that may be unprocessed, or waiting for an earlier record before they can be committed.
+/// Fetching pauses at this limit or at `MAX_BYTES`.
 const MAX_RECORDS: usize = 10_000;
 const MAX_BYTES: usize = 16 << 20;
 
@@ -25,7 +26,7 @@ pub(crate) enum QueueKey {
 
 /// The state shared by a partition and the workers that handle its records: pending output, the stop signal and at-most-once progress.
 pub(crate) struct Shared {
-    /// Records to produce, each with the offset that caused it.
+    /// The records to produce, each with the offset of the input record that it was derived from.
     output: Mutex<Vec<(i64, Record)>>,
     pub is_stopping: watch::Sender<bool>,
     /// For at-most-once delivery, the offset after the last record that was passed to the handler.
@@ -54,7 +55,8 @@ impl Job {
 
 #[derive(Default)]
 struct Queue {
-    /// The first unfinished offset of this queue's job, while the job is running or after it stopped early.
+    /// The first unprocessed offset among the records that this queue has passed to a handler. Set while the handler runs, or if it
+    /// stopped before finishing them.
     running: Option<Arc<AtomicI64>>,
     waiting: Vec<Arc<ConsumerRecord>>,
 }
@@ -181,7 +183,7 @@ impl Partition {
         self.jobs > 0
     }
 
-    /// The offset before which every record is finished.
+    /// Returns the offset below which all of the partition's records have finished processing.
     pub fn finished_to(&self) -> i64 {
         let unfinished = self.queues.values().flat_map(|queue| {
             let running = queue.running.as_ref().map(|offset| offset.load(Ordering::Acquire));

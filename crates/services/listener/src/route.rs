@@ -12,9 +12,11 @@ use crate::{Backoff, Failure};
 const ATTEMPTS: &str = "retry_topic-attempts";
 const ORIGINAL_TIMESTAMP: &str = "retry_topic-original-timestamp";
 const DUE_TIMESTAMP: &str = "retry_topic-backoff-timestamp";
-/// The header for the original consumer group. Unlike other headers, its name contains `dlt-` in retry topics too.
+/// The name of the header that holds the original consumer group. It keeps its `kafka_dlt-` prefix in retry topics too, unlike the other
+/// headers.
 const GROUP: &str = "kafka_dlt-original-consumer-group";
-/// Longer texts of an error are cut, so that they cannot make the record too large.
+/// The maximum size of each error text in the headers of a retry or dead-letter record. Longer text is truncated, so that it cannot make
+/// the record too large.
 const MAX_ERROR_BYTES: usize = 2_048;
 /// Upper bounds on the encoding overhead of a single-record batch and of each record header, used to estimate a record's size.
 const BATCH_OVERHEAD_BYTES: usize = 128;
@@ -115,7 +117,7 @@ impl Routes {
             headers.push((name, Some(text.into_bytes())));
         }
         for (name, value) in origin_headers(prefix, record, format!("{}{suffix}", self.group)) {
-            // A record that passes through retry topics keeps the headers that name its first origin.
+            // If the record has come through a retry topic, keep its existing origin headers, which name the topic where it first failed.
             if !has_retry_topics || record.header(&name).is_none() {
                 headers.push((name, Some(value)));
             }

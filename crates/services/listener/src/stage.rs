@@ -1,5 +1,6 @@
-//! The consumer of the source topics, or of the retry topics with one delay. It reads records, starts workers, commits and handles
-//! revocations. It keeps polling while workers retry, so a long backoff does not remove it from its group.
+//! Runs one consumer, either for the source topics or for the retry topics that share a retry delay. It reads records, starts workers,
+//! commits offsets and handles partition revocations. It keeps polling while workers retry, so that a long back-off does not get it
+//! removed from its group.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -119,7 +120,7 @@ impl<H: Handler> Stage<H> {
         }
     }
 
-    /// Starts to track the partitions whose first records are in this batch.
+    /// Starts tracking each partition in this polled batch that is not tracked yet.
     async fn add_partitions(&mut self, batch: &Batch) -> Result<()> {
         let mut previous = None;
         let mut new = Vec::new();
@@ -210,7 +211,8 @@ impl<H: Handler> Stage<H> {
         Ok(())
     }
 
-    /// Moves the offsets back to the records that were committed but never passed to the handler, so that the next owner gets them.
+    /// Rewinds each partition's committed offset to the first record that was never passed to the handler, if it was committed ahead of
+    /// processing. The partition's next owner then receives those records.
     async fn return_unstarted(&mut self, names: &[TopicPartition]) -> Result<()> {
         let mut offsets = Offsets::new();
         for (name, partition) in self.partitions.iter().filter(|(name, _)| names.contains(name)) {

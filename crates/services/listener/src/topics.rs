@@ -1,4 +1,4 @@
-//! Creates the retry and dead-letter topics, and finds their limits.
+//! Creates the retry and dead-letter topics, and looks up their record size limits.
 
 use headwater_client::admin::NewTopic;
 use headwater_client::shared::SharedAdmin;

@@ -27,7 +27,7 @@ pub(crate) struct Context<H> {
     pub calls: Option<Semaphore>,
 }
 
-/// The partition is being revoked, or the listener shuts down.
+/// Signals that record processing must stop, because the partition is being revoked or the listener is shutting down.
 struct Stopped;
 
 struct Worker<'a, H> {

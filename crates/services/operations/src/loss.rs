@@ -69,8 +69,8 @@ impl TopicDamage {
             || damage.iter().any(|it| it.start <= offsets.start && offsets.end <= it.end)
     }
 
-    /// Whether the loss of this offset range can be accepted now. A leader discards its whole damaged range from the start, so every
-    /// replica must first have repaired the preceding offset.
+    /// Whether the loss of this offset range can be accepted now, which requires that the preceding offset is not damaged on any replica.
+    /// A leader discards a damaged range from its start, so it would otherwise also discard repairable records.
     fn is_ready(&self, PartitionRange { partition, offsets }: &PartitionRange) -> bool {
         let mut damage = self.replicas(partition).flat_map(|id| self.report.damage_of(partition, id));
         damage.all(|it| !it.contains(&(offsets.start - 1)))
@@ -82,7 +82,7 @@ pub async fn plan(admin: &Admin, topic: &str, destroyed: &[i32]) -> Result<Vec<P
     TopicDamage::of(admin, topic).await?.lost(destroyed)
 }
 
-/// The partitions of a topic that have no leader, so that their loss can be neither determined nor accepted.
+/// Returns a topic's leaderless partitions. Data loss in them cannot be determined, so an operator cannot accept it either.
 pub async fn leaderless(admin: &Admin, topic: &str) -> Result<Vec<TopicPartition>> {
     Ok(TopicDamage::of(admin, topic).await?.leaderless())
 }
@@ -106,7 +106,8 @@ pub async fn accept(
         damage.report.damaged.retain(|name, _| !skipped.contains(name));
         let Some(partition) = damage.report.damaged.keys().next() else { return Ok(accepted) };
         let lost = match damage.lost(destroyed) {
-            // Retry until the deadline, because a leader that has replaced a lost range may briefly leave the ISR.
+            // Retry until the deadline, because a leader may briefly leave the ISR after the loss of one of its offset ranges was
+            // accepted.
             Err(_) if !accepted.is_empty() && runtime.now() < deadline => Vec::new(),
             lost => lost?,
         };

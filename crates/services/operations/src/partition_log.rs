@@ -52,7 +52,7 @@ pub(crate) struct FetchedBatch<'a> {
 }
 
 impl Fetched {
-    /// The complete batches, with verified checksums. At least one ends after the fetch offset.
+    /// Parses the complete batches in the fetched data and verifies their checksums. At least one of them ends after the fetch offset.
     pub(crate) fn batches(&self) -> Result<Vec<FetchedBatch<'_>>> {
         let mut found = Vec::new();
         let mut next_offset = self.fetch_offset;
@@ -102,7 +102,7 @@ pub(crate) fn check_code(code: i16, message: Option<String>) -> headwater_client
     }
 }
 
-/// A retriable error for a response without data, as that of a throttled request.
+/// Creates the retriable error for a Fetch response that has no data, for example because the request was throttled.
 pub(crate) fn no_data() -> ClientError {
     ClientError::api(ErrorCode::RequestTimedOut, Some("its leader returns no data.".to_owned()))
 }
@@ -189,7 +189,7 @@ impl PartitionLog<'_> {
         Ok(fetched)
     }
 
-    /// Fails unless the log still has the batch of this leader epoch that ended at `offset` (KIP-320).
+    /// Detects log truncation (KIP-320): fails unless the log still contains the records of `leader_epoch` up to `offset`.
     pub(crate) async fn check_not_truncated(&self, offset: i64, leader_epoch: i32) -> Result<()> {
         if leader_epoch < 0 {
             return Ok(());

@@ -17,9 +17,9 @@ struct Load {
     replicas: usize,
 }
 
-/// The reassignments that give each partition `wanted` replicas, limited by the number of brokers, and none on `leaving`. Other
-/// replicas stay. New ones prefer another rack, then the broker with the fewest replicas. The broker that leads the fewest partitions
-/// becomes the preferred leader.
+/// Plans reassignments that give each partition `wanted` replicas (limited by the number of brokers), none of them on the broker
+/// `leaving`. Other existing replicas stay. A new replica goes preferably to another rack, then to the broker with the fewest replicas.
+/// The broker that leads the fewest partitions becomes the preferred leader.
 pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize) -> Vec<Move> {
     let stays = |id: &i32| Some(*id) != leaving;
     let rack = |id: &i32| view.members.get(id).and_then(|member| member.rack.as_ref());
@@ -51,8 +51,9 @@ pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize
     moves
 }
 
-/// The reassignments that give each partition of a topic `factor` replicas, all on `brokers`, which must be up. Replicas on those
-/// brokers stay, and so does a preferred leader among them. Where there are too many, replicas that are out of sync are removed first.
+/// Plans the reassignments that give each partition of a topic `factor` replicas, all on `brokers`, which must be running. Existing
+/// replicas on those brokers are kept, including the preferred leader if it is one of them. If a partition has too many replicas,
+/// out-of-sync ones are removed first.
 pub fn plan_topic(view: &View, topic: &str, brokers: &[i32], factor: usize) -> Vec<Move> {
     let mut trimmed = view.clone();
     trimmed.members.retain(|id, _| brokers.contains(id));

@@ -68,7 +68,8 @@ impl<'a> RemoteMetadata<'a> {
         Ok(())
     }
 
-    /// Commits record values about one partition atomically. A retry may duplicate them, which changes no state.
+    /// Atomically appends records about one partition to the remote log metadata topic. A retry may write duplicates, which do not change
+    /// the resulting metadata.
     pub async fn append(&self, about: TopicIdPartition, values: &[Vec<u8>]) -> Result<()> {
         if self.next_offsets.is_empty() {
             return Err(Error::Refused(format!(

@@ -14,14 +14,15 @@ use crate::inventory::{TopicSettings, log_directories};
 
 /// A voter that lacks more committed metadata records than this is still catching up, and does not count for the majority.
 const MAX_VOTER_LAG: i64 = 1_000;
-/// The longest time that a voter's Fetch can wait at the quorum leader. Only a fetch recorded more than this much later proves that the
-/// voter is still running.
+/// The longest time that the quorum leader can hold a voter's Fetch request. To prove that a voter was running at some moment, its last
+/// fetch time must be more than this much after that moment.
 const FETCH_WAIT_MS: i64 = 500;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Breakage {
-    /// Only `remaining` of `voters` voters would be up.
+    /// Stopping the node would leave the controller quorum without a majority: of its `voters` voters, only those in `remaining` would be
+    /// up.
     Quorum { remaining: Vec<i32>, voters: usize },
     /// The node has the only in-sync replica of these partitions.
     Offline(Vec<TopicPartition>),
@@ -51,22 +52,22 @@ impl fmt::Display for Breakage {
     }
 }
 
-/// Whether a node can stop: it can if `breakages`, `last_copies` and `unknown` are empty.
+/// The result of checking whether a node can be stopped safely. It can if `breakages`, `last_copies` and `unknown` are all empty.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Verdict {
     pub breakages: Vec<Breakage>,
     /// The offset ranges that only this node can read, because the other in-sync replicas have not yet repaired their damaged copies.
     pub last_copies: Vec<PartitionRange>,
-    /// Missing information, because of which stopping the node may break more than is reported.
+    /// The information that the check could not obtain. If there is any, stopping the node may break more than is reported.
     pub unknown: Vec<Unknown>,
     /// The partitions whose only replica is on the node to be stopped. They go offline with it, however long the stop is delayed.
     pub unreplicated: Vec<TopicPartition>,
 }
 
 impl Verdict {
-    /// Checks the metadata as [`check`] does, and also that the nodes respond and that the user sees all topics of the node. With
-    /// `allow_unreplicated`, partitions with a single replica may go offline.
+    /// Checks whether `node` can be stopped safely. In addition to the metadata checks of [`check`], the nodes must respond and the user
+    /// must be able to see all topics on the node. With `allow_unreplicated`, partitions with a single replica may go offline.
     pub async fn of(runtime: &Runtime, admin: &Admin, node: i32, allow_unreplicated: bool) -> Result<Self> {
         let (mut view, mut silent) = probed_view(admin).await?;
         if !view.is_up(node) {

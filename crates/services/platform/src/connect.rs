@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::RecordLocation;
 use crate::json::default_if_invalid;
 
-/// The gauge of the bad records that a task has tolerated since its start.
+/// The name of the gauge that counts the bad records that a task has skipped since it started.
 pub const SKIPPED_RECORDS: &str = "skipped_records";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -44,7 +44,7 @@ pub struct ConnectorStatus<R = RunStatus> {
 }
 
 impl ConnectorStatus {
-    /// The connector, and then its tasks.
+    /// Iterates over the status of the connector, and then over the statuses of its tasks.
     pub fn runs(&self) -> impl Iterator<Item = &RunStatus> {
         std::iter::once(&self.connector).chain(&self.tasks)
     }
@@ -71,7 +71,7 @@ pub struct RunStatus {
 }
 
 impl RunStatus {
-    /// The lines of the trace, without a Java worker's stack frames.
+    /// Iterates over the message lines of the status's error trace, omitting Java stack frames.
     pub fn causes(&self) -> impl Iterator<Item = &str> {
         self.trace.iter().flat_map(|trace| trace.lines()).filter(|line| !line.starts_with('\t'))
     }
@@ -88,7 +88,7 @@ pub struct BasicRunStatus {
     pub worker_id: Option<String>,
 }
 
-/// Our additions to a status. They are also stored in the status topic, where Java workers ignore them.
+/// Headwater's extra fields in a connector or task status. They are also stored in the status topic, where Java workers ignore them.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct RunDetails {
@@ -100,7 +100,7 @@ pub struct RunDetails {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(skip))]
     pub worker_reason: Option<String>,
-    /// The cause of the outage during which a running task retries.
+    /// The error message of the temporary failure that a running task is currently retrying, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retrying: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -128,24 +128,24 @@ pub struct RunProgress {
 /// The response to `GET /connectors?expand=…`, by connector name.
 pub type Listing<R = RunStatus> = BTreeMap<String, ExpandedConnector<R>>;
 
-/// Has the parts that `expand` named.
+/// One connector in the response to `GET /connectors?expand=…`. Only the fields requested with `expand` are present.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(concrete(R = RunStatus)))]
 pub struct ExpandedConnector<R = RunStatus> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub info: Option<ConnectorInfo>,
-    /// The offsets that a sink has not committed yet; null for a source, or if unknown.
+    /// A sink connector's lag: the number of offsets that it has not committed yet. Null for a source connector, or if unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lag: Option<Option<i64>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<ConnectorStatus<R>>,
 }
 
-/// `GET /connectors/NAME`.
+/// The response body of Kafka Connect's `GET /connectors/NAME`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ConnectorInfo {
-    /// A Java worker can have null values.
+    /// The connector's configuration. Values are optional, because a Java Connect worker can return nulls.
     pub config: BTreeMap<String, Option<String>>,
     pub name: String,
     pub tasks: Vec<TaskName>,
@@ -160,7 +160,7 @@ pub struct TaskName {
     pub task: u32,
 }
 
-/// `GET /connectors/NAME/topics` has one, under the connector's name.
+/// The topics that a connector has used. The response of `GET /connectors/NAME/topics` maps the connector's name to this object.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(concrete(C = BTreeSet<String>)))]
 pub struct ActiveTopics<C = BTreeSet<String>> {
@@ -190,7 +190,7 @@ pub struct ValidationResult {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ValidatedSetting {
-    /// Null for a setting that only has a problem.
+    /// The setting's definition; null if validation reported a problem for a setting that has no definition.
     pub definition: Option<SettingDefinition>,
     /// A Java worker sends null for a setting that the connector did not validate.
     pub value: Option<SettingValue>,
@@ -255,23 +255,24 @@ pub struct OffsetList<T = PartitionOffset> {
     pub offsets: Vec<T>,
 }
 
-/// A source defines the fields of its partitions and offsets. A sink has a [`SinkPartition`] and a [`SinkOffset`].
+/// A partition and its offset in Connect's REST API. A source connector defines its own fields for both. A sink connector uses
+/// [`SinkPartition`] and [`SinkOffset`].
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PartitionOffset {
-    /// In a request, null deletes the offset.
+    /// The connector's offset for this partition. In a request to alter offsets, null deletes the offset.
     pub offset: Value,
     pub partition: Value,
 }
 
-/// In a request, the number may also be a string.
+/// A sink connector's topic partition in Kafka Connect's offsets API. A request may give the partition as a number or as a string.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SinkPartition {
     pub kafka_partition: Value,
     pub kafka_topic: String,
 }
 
-/// In a request, the number may also be a string.
+/// A sink connector's Kafka offset in the Connect REST API. A request may give it as a number or as a string.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SinkOffset {
     pub kafka_offset: Value,
@@ -283,7 +284,7 @@ pub struct OffsetsChanged {
     pub message: String,
 }
 
-/// `GET /`.
+/// The response to Kafka Connect's `GET /`: the worker's version, commit and Kafka cluster id.
 #[derive(Debug, Serialize)]
 pub struct WorkerInfo {
     pub commit: String,
@@ -291,7 +292,7 @@ pub struct WorkerInfo {
     pub version: &'static str,
 }
 
-/// `GET /health`.
+/// The response body of Kafka Connect's `GET /health`.
 #[derive(Debug, Serialize)]
 pub struct WorkerHealth {
     pub message: String,
@@ -299,7 +300,7 @@ pub struct WorkerHealth {
     pub status: &'static str,
 }
 
-/// `GET /admin/loggers/NAME`.
+/// The response body of `GET /admin/loggers/NAME`.
 #[derive(Clone, Debug, Serialize)]
 pub struct LoggerLevel {
     pub last_modified: Option<i64>,

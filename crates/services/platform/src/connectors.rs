@@ -38,8 +38,8 @@ impl ServiceReport {
             }
             job.outputs = topics;
         }
-        // Omit skipped records that become dead letters with context headers: those are reported for their dead-letter topic until they
-        // are redriven.
+        // Do not report skipped records as a connector problem if they go to a dead-letter topic with context headers. They are reported
+        // for that topic instead, until they are redriven.
         let has_headers = setting("errors.deadletterqueue.context.headers.enable")
             .is_some_and(|it| it.eq_ignore_ascii_case("true"));
         let skipped =

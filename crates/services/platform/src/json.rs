@@ -1,4 +1,4 @@
-//! Conversions between bodies and JSON values, and the error body that the services share.
+//! Converts HTTP bodies to and from JSON values, and defines the error response body that the services share.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -22,7 +22,7 @@ pub fn from_object<T: DeserializeOwned>(value: &Value) -> Option<T> {
     value.as_object().and_then(|_| T::deserialize(value).ok())
 }
 
-/// Converts a body to a value, whose objects are written with sorted keys.
+/// Converts an HTTP body to a JSON value whose objects are serialized with sorted keys.
 pub fn to_sorted(body: &impl Serialize) -> Value {
     serde_json::to_value(body).expect("bodies have only strings as map keys")
 }

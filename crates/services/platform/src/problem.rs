@@ -1,4 +1,4 @@
-//! Problems, and the objects that have them.
+//! The types that describe a problem in a service's status report, and the affected object, such as a connector or a query.
 
 use std::fmt;
 
@@ -32,7 +32,7 @@ impl SubjectKind {
     }
 }
 
-/// `query DELAYS`; only the name for a service.
+/// Formats a problem's subject as its kind and name, such as `query DELAYS`. A service is shown by its name only.
 impl fmt::Display for Subject {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.kind {
@@ -59,7 +59,7 @@ impl Severity {
     }
 }
 
-/// The most urgent first.
+/// The kinds of problems in a platform status report, ordered from most to least urgent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "kebab-case")]
@@ -93,7 +93,7 @@ impl ProblemKind {
         Self::DeadLetters,
     ];
 
-    /// The name in JSON, in metrics and in the findings of `doctor`.
+    /// The name that identifies this kind of problem in JSON, in metrics and in the findings of `headwater doctor`.
     pub fn name(self) -> &'static str {
         match self {
             Self::ServiceFailed => "service-failed",
@@ -123,7 +123,7 @@ impl ProblemKind {
 pub struct RecordLocation {
     pub topic: String,
     pub partition: i32,
-    /// Decimal text, because a JavaScript number holds only 53 bits.
+    /// The record's offset as a decimal string, because JavaScript numbers are exact only up to 53 bits.
     pub offset: String,
 }
 
@@ -139,15 +139,16 @@ pub struct Problem {
     pub kind: ProblemKind,
     pub severity: Severity,
     pub subject: Subject,
-    /// Such as "Connector orders has failed".
+    /// A one-line summary of the problem, such as "Connector orders has failed".
     pub title: String,
     pub detail: String,
-    /// The record that caused it.
+    /// The location of the Kafka record that caused the problem, if any.
     pub record: Option<RecordLocation>,
 }
 
 impl Problem {
-    /// `predicate` completes the title after the subject. The texts can quote records, so control characters become spaces.
+    /// Creates a problem whose title is the affected object's kind and name, followed by `predicate`. Control characters are replaced by
+    /// spaces, because the title and detail can contain record data.
     pub fn new(kind: ProblemKind, subject: &Subject, predicate: &str, detail: &str) -> Self {
         let mut shortened: String = detail.chars().take(MAX_DETAIL_CHARS).collect();
         if shortened.len() < detail.len() {

@@ -33,8 +33,8 @@ pub struct ServiceReport {
 }
 
 impl ServiceReport {
-    /// An incomplete report keeps the contents of the previous one, so that a failed collection resolves no alert. It does not keep the
-    /// instances, on which the safety of a stop depends.
+    /// If collecting this report failed, fills in its missing entries from the `previous` report, so that the failure does not clear any
+    /// alert. The list of service instances is not carried over, because it is used to decide whether a node can be stopped safely.
     pub fn complete_from(&mut self, previous: Self) {
         if self.error.is_some() {
             self.add_missing_from(previous);
@@ -50,12 +50,13 @@ impl ServiceReport {
     }
 }
 
-/// An internal topic or group. It need not exist yet.
+/// An internal topic or consumer group that a service uses, with its owner. It may not have been created yet.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Owned {
     pub name: String,
-    /// Whether all names that begin with `name` have this owner. The longest match applies.
+    /// Whether `name` is a prefix, so that the owner applies to every name that starts with it. If several entries match, the longest is
+    /// used.
     pub is_prefix: bool,
     pub owner: Subject,
 }
@@ -80,12 +81,12 @@ impl Owned {
 pub struct Job {
     pub subject: Subject,
     pub state: JobState,
-    /// The topics that it reads.
+    /// The topics that the connector or query reads.
     pub inputs: BTreeSet<String>,
-    /// The topics that it writes.
+    /// The topics to which the job (a connector or a SQL query) writes.
     pub outputs: BTreeSet<String>,
     pub dead_letter_topic: Option<String>,
-    /// The group that has its offsets.
+    /// The consumer group that stores the job's committed offsets.
     pub group: Option<String>,
 }
 
@@ -105,20 +106,20 @@ pub enum JobState {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct DeadLetterTopic {
     pub topic: String,
-    /// The letters that no redrive has sent back; null if they have not been counted.
+    /// The number of dead letters that have not been redriven (resent); null if they have not been counted.
     pub waiting: Option<u64>,
-    /// Whether the count ended at its time limit.
+    /// Whether counting the dead letters timed out, so that the reported count is only a lower bound.
     pub is_lower_bound: bool,
-    /// The timestamp of the newest waiting letter.
+    /// The timestamp of the newest pending record in the dead-letter topic.
     pub newest_ms: Option<i64>,
-    /// The topics from which the waiting letters came.
+    /// The source topics of the dead letters that have not been resent yet.
     pub sources: BTreeSet<String>,
     /// The connectors, queries and share groups that are configured to write it.
     pub writers: Vec<Subject>,
 }
 
 impl Report {
-    /// The most urgent first.
+    /// Returns the problems of all services, the most urgent first.
     pub fn problems(&self) -> Vec<&Problem> {
         let mut problems: Vec<_> = self.services.iter().flat_map(|service| &service.problems).collect();
         problems.sort_by_key(|problem| (problem.kind, &problem.subject));
@@ -141,13 +142,13 @@ impl Report {
         find_owner(self.services.iter().flat_map(|service| &service.groups), group)
     }
 
-    /// The services that have no other instance than this one.
+    /// Returns the names of the services that run only on `instance`.
     pub fn only_at(&self, instance: &str) -> Vec<&str> {
         let services = self.services.iter().filter(|service| service.instances.iter().eq([instance]));
         services.map(|service| service.name.as_str()).collect()
     }
 
-    /// Adds the report of another process of the same cluster. What both report is kept once.
+    /// Merges in the report from another services process of the same cluster, without duplicating entries that both reports contain.
     pub fn merge(&mut self, other: Report) {
         self.is_partial |= other.is_partial;
         for mut service in other.services {

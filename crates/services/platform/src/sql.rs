@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
-/// The request of `/ksql`, `/query`, `/query-stream` and `/script`. A `commandSequenceNumber` is ignored, because every statement
-/// waits for all acknowledged commands.
+/// The request body of `/ksql`, `/query`, `/query-stream` and `/script`. ksqlDB's `commandSequenceNumber` field is ignored, because every
+/// statement already waits until all acknowledged catalog changes are applied.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -32,7 +32,7 @@ pub struct Statements {
     pub session_variables: Option<Map<String, Value>>,
 }
 
-/// The values that SET and DEFINE have changed.
+/// The properties and variables of a SQL session, as changed by SET and DEFINE statements.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -41,34 +41,35 @@ pub struct SessionState {
     pub session_variables: BTreeMap<String, String>,
 }
 
-/// A line of a script's response. A row is a JSON array instead, and an empty line keeps the connection open.
+/// An event in the line-delimited JSON response to a SQL script. The response's other lines are result rows, which are JSON arrays, and
+/// empty keep-alive lines.
 #[derive(Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub enum ScriptEvent {
     Message(String),
-    /// Starts a result. A live one ends only at its LIMIT.
+    /// Starts a query result and describes its columns. If `live` is set, rows keep arriving until the query reaches its LIMIT.
     Header {
         columns: Vec<ColumnInfo>,
         live: bool,
     },
     /// A row that was deleted from a table.
     Tombstone(#[cfg_attr(test, ts(type = "unknown[]"))] Vec<Box<RawValue>>),
-    /// In offsets of the scanned partitions.
+    /// Reports a query's progress: the number of offsets read so far, and the total to scan.
     Progress {
         read: u64,
         total: u64,
     },
-    /// Ends a result.
+    /// Marks the end of one result in a SQL script's output.
     End(String),
-    /// The `properties` and `sessionVariables` for the next request.
+    /// The SQL session's `properties` and `sessionVariables`, which the client should send with its next request.
     Session(SessionState),
-    /// The last line after a failure. `line` counts from 1.
+    /// The final event of a SQL script that failed. `line` is the error's line in the script, counted from 1.
     Error {
         message: String,
         line: Option<usize>,
     },
-    /// The last line after a success.
+    /// The final event, sent when the SQL script has completed successfully.
     Done(bool),
 }
 
@@ -80,7 +81,7 @@ pub struct ColumnInfo {
     pub sql_type: String,
 }
 
-/// What an editor completes, quoted where a statement needs it.
+/// The names that a SQL editor offers for auto-completion, already quoted where SQL requires it.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Names {
@@ -110,7 +111,7 @@ pub struct SourceNames {
 pub struct RunningQuery {
     pub id: String,
     pub statement: String,
-    /// On this server.
+    /// The query's state on this server.
     #[cfg_attr(test, ts(type = "'RUNNING' | 'PAUSED' | 'ERROR'"))]
     pub state: &'static str,
     pub error: Option<String>,
@@ -118,9 +119,9 @@ pub struct RunningQuery {
     pub group: String,
     pub source_topics: Vec<String>,
     pub sink_topic: Option<String>,
-    /// Offsets of the source topics after the group's committed ones.
+    /// The lag of the query's consumer group on its source topics, in offsets.
     pub lag: Option<i64>,
-    /// The records that it could not use, on all servers.
+    /// The number of records that the query has skipped because it could not process them, summed over all servers.
     pub skipped_records: Option<u64>,
     pub guarantee: &'static str,
 }

@@ -18,7 +18,7 @@ pub struct Visibility {
 }
 
 impl Report {
-    /// The topics whose permissions [`Report::restrict`] needs.
+    /// Returns the topics mentioned in the report. [`Report::restrict`] needs the caller's permissions on them to filter the report.
     pub fn named_topics(&self) -> BTreeSet<&str> {
         let of_jobs = self.jobs().flat_map(|job| job.inputs.iter().chain(&job.outputs));
         let of_records = self.problems().into_iter().filter_map(|it| Some(&it.record.as_ref()?.topic));
@@ -56,8 +56,8 @@ impl Report {
                 "The details need DESCRIBE on its topics.".clone_into(&mut problem.detail);
                 problem.record = None;
             }
-            // Show a hidden problem's kind without its details. That reveals nothing new, because every user can read the counts per kind
-            // in the metrics.
+            // If critical problems are hidden from the user, show only the kind of the most urgent one. That reveals nothing new, because
+            // every user can read the problem counts per kind in the metrics.
             let subject = SubjectKind::Service.named(&service.name);
             service.problems.extend(
                 hidden_kind.map(|kind| Problem::new(kind, &subject, "reports a failure", NEEDS_CLUSTER)),

@@ -34,7 +34,8 @@ pub(crate) struct Entry {
     /// number, was applied.
     pub nonce: u64,
     pub user: String,
-    /// The topics that the stream's or table's name is authorized to shadow. Absent if it may shadow any topic.
+    /// The topics that this stream or table is authorized to shadow, so that in SQL their names refer to it instead. Absent if it may
+    /// shadow any topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_hide: Option<Vec<String>>,
     /// The ksqlDB command id with which `/status` identifies this statement, such as `stream/NAME/create`.
@@ -51,7 +52,7 @@ pub(crate) struct Entry {
 pub(crate) struct Origin {
     pub user: String,
     sequence: u64,
-    /// How often the query was resumed or replaced. Either restarts a query that an error has stopped.
+    /// The number of times that the query was resumed or replaced. Both actions restart a query that has stopped with an error.
     pub restarts: u64,
 }
 

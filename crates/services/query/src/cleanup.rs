@@ -1,4 +1,5 @@
-//! Deletes the group, the internal topics and the local state of terminated queries. Every server does so, also after a restart.
+//! Deletes the consumer group, internal topics and local state of terminated queries. Every SQL server runs this cleanup, including after
+//! a restart.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -62,7 +63,8 @@ pub(crate) async fn delete_group(server: &Server, application: &str) -> Result<b
     }
 }
 
-/// Deletes the groups, internal topics and local state of terminated queries. Returns those that are skipped because they still run.
+/// Deletes the groups, internal topics and local state of terminated queries. Returns the queries that were skipped because they are
+/// still running.
 async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> {
     let admin = server.context.clients().admin()?;
     let groups: BTreeSet<String> = admin.list_groups().await?.into_iter().map(|group| group.id).collect();
@@ -97,7 +99,8 @@ async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> 
     Ok(remaining)
 }
 
-/// Deletes a query's state stores. Its directory is deleted last, because it indicates that the shared database may still contain them.
+/// Deletes a query's state stores from the shared database. The query's directory is deleted last, because its presence shows that the
+/// stores may still need to be deleted.
 async fn delete_state(server: &Server, application_id: &str, directory: &Path) -> Result<()> {
     if !tokio::fs::try_exists(directory).await.unwrap_or(true) {
         return Ok(());

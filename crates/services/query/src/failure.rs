@@ -43,7 +43,8 @@ impl Failure {
         Failure::http(StatusCode::SERVICE_UNAVAILABLE, message)
     }
 
-    /// Adds the line and an excerpt of the statement, which comes after `lines_before` lines of its script.
+    /// Adds the error's line number and an excerpt of the SQL statement to the failure. `lines_before` is the number of script lines that
+    /// precede the statement.
     pub(crate) fn located(mut self, statement: &str, lines_before: usize) -> Failure {
         if let Some(cause) = &mut self.cause
             && let Some(excerpt) = cause.excerpt(statement)

@@ -1,4 +1,4 @@
-//! The offsets between which a query reads.
+//! Determines the offset range that a query reads in each partition.
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::shared::SharedAdmin;

@@ -1,15 +1,18 @@
-//! The owners of streams, tables and types. They follow from the catalog's records, each of which names its user.
+//! Tracks the owners of SQL streams, tables and types. Ownership is derived from the catalog's records, each of which names the user who
+//! made the change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_sql::{Change, Command};
 
-/// The authorization data of a stream or table: its owner, the topics that its name may shadow, and the topics that it reads.
+/// The authorization data of a stream or table: its owner, the topics that it reads, and the topics that it may hide from SQL queries by
+/// having the same name.
 #[derive(Clone, Default)]
 pub(crate) struct Ownership {
     /// The user who created the stream or table. A replacement keeps the owner.
     pub user: String,
-    /// The topics that the stream's or table's name is authorized to shadow; `None` for any topic.
+    /// In SQL, a stream or table hides a topic of the same name. These are the topics that this one is allowed to hide; `None` allows
+    /// any.
     pub may_hide: Option<Vec<String>>,
     /// The topics read by the statements that created or replaced this stream or table. Like the statement, they are kept after its query
     /// is terminated.

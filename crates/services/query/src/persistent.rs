@@ -1,4 +1,5 @@
-//! Runs the catalog's queries. Every server runs an instance of each, and the query's streams group spreads the partitions.
+//! Runs the persistent queries in the SQL catalog. Every server runs an instance of each query, and the query's streams group distributes
+//! the partitions among them.
 
 mod creation;
 mod launch;
@@ -22,7 +23,7 @@ pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
 use launch::{QueryError, start};
 pub(crate) use offsets::commit_start_offsets;
 
-/// The pause before a failed query is started again doubles within this range.
+/// The minimum and maximum delay before a failed query is restarted. The delay doubles with each retry.
 const BACKOFF: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(60);
 
 struct Supervised {
@@ -111,7 +112,7 @@ async fn supervise(
     }
 }
 
-/// Runs one instance until it fails or `stop` is cancelled.
+/// Runs this server's instance of a persistent query until it fails or `stop` is cancelled.
 async fn run(
     server: &Arc<Server>,
     application: &str,

@@ -1,5 +1,5 @@
-//! The properties that SET and a request can change. Persistent queries run as the services' principal, so nothing else of the
-//! Streams library or its clients can be set.
+//! The query properties that a user can change with SET or in a request. All other Streams and Kafka client settings are excluded,
+//! because persistent queries run with the service's own principal.
 
 use std::collections::BTreeMap;
 

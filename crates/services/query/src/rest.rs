@@ -64,7 +64,7 @@ fn read_statements(body: &[u8]) -> Result<(String, Session)> {
     Ok((request.sql, Session::new(properties, request.session_variables.unwrap_or_default())?))
 }
 
-/// The statements of a script, each with the number of lines before it.
+/// Splits a SQL script into statements. Returns each with the number of script lines that precede it.
 fn numbered(script: &str) -> Vec<(&str, usize)> {
     let (mut counted, mut lines) = (0, 0);
     let number = |statement: &str| {
@@ -223,7 +223,8 @@ async fn inserts_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<R
     })
 }
 
-/// Lists all commands as SUCCESS, because only successful commands are stored, before their requests return.
+/// Lists the status of all SQL commands. It is always SUCCESS, because a command is stored only if it succeeds, and before its response
+/// is sent.
 async fn statuses(call: Call) -> Result<Json<CommandStatuses>> {
     let command_statuses = call.state().await?.messages.keys().map(|id| (id.clone(), SUCCESS)).collect();
     Ok(Json(CommandStatuses { command_statuses }))

@@ -10,7 +10,7 @@ use crate::server::Server;
 
 const SETTINGS: [(&str, &str); 2] =
     [("streams.session.timeout.ms", "10000"), ("streams.heartbeat.interval.ms", "2000")];
-/// The source of a value that is set for one group, in a DescribeConfigs response.
+/// The `config_source` code in a DescribeConfigs response for a value that is set on the group itself.
 const DYNAMIC_GROUP_CONFIG: i8 = 8;
 
 /// Shortens the session timeout of a query's group, unless the group already overrides it. If the brokers reject the change, their
@@ -21,7 +21,7 @@ pub(crate) async fn shorten(server: &Server, application: &str) {
     }
 }
 
-/// Deletes the settings of a terminated query's group, which the brokers would keep.
+/// Deletes the group configuration of a terminated query, which the brokers would otherwise keep.
 pub(crate) async fn forget(server: &Server, application: &str) {
     if let Err(error) = change(server, application, AlterOperation::Delete).await {
         tracing::info!(query = application, %error, "cannot delete the settings of a query's group");

@@ -1,4 +1,4 @@
-//! The service's settings. Where ksqlDB has one, the name is its name without `ksql.`.
+//! The SQL service's settings. A setting that also exists in ksqlDB has the same name, without the prefix `ksql.`.
 
 use headwater_host::definition::{Check, Definition, NULL, int, is, long, password, short, text};
 

@@ -1,4 +1,5 @@
-//! Filters and edits of a record. A key or value that names a registered schema is converted to JSON for them, and back after an edit.
+//! Filters and edits records during a redrive. A key or value that uses a registered schema is first converted to JSON, and is serialized
+//! again after an edit.
 
 use headwater_client::shared::ConsumerRecord;
 use headwater_client::{Error, ErrorKind};

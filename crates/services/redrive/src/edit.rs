@@ -24,7 +24,8 @@ enum Change {
 }
 
 impl Edit {
-    /// Parses `PATH=TEXT`. In a field, a text that is not JSON becomes a string.
+    /// Parses an edit of the form `PATH=TEXT`, such as `value.count=5`. If the path names a field and the text is not valid JSON, the
+    /// text is used as a string.
     pub fn set(assignment: &str) -> Result<Self, String> {
         let (path, text) = assignment.split_once('=').ok_or("expected PATH=TEXT, such as value.count=5")?;
         Self::at(path, Some(text))

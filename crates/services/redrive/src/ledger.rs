@@ -127,8 +127,8 @@ impl Ledger {
         }
     }
 
-    /// Whether a dead letter is old enough that it may already have been redriven from an earlier dead-letter topic with the same name.
-    /// Timestamps are compared because a restore preserves them.
+    /// Whether a dead letter may already have been resent before its topic was recreated, as by a restore from a backup. This is decided
+    /// by its timestamp, which a restore preserves.
     pub fn may_have_sent(&self, letter: &ConsumerRecord) -> bool {
         self.predecessor_sent_ms.is_some_and(|sent_ms| letter.timestamp <= sent_ms)
     }
@@ -201,7 +201,7 @@ impl Ledger {
         self.blocks.extend(update.0);
     }
 
-    /// Tombstones for the redrive ledger entries whose dead letters are all below the partition's log start offset.
+    /// Creates tombstones for the redrive progress records that cover only dead letters below the partition's log start offset.
     pub fn expired(&self, partition: i32, log_start_offset: i64) -> impl Iterator<Item = Record> {
         self.blocks
             .range((partition, 0)..block_of(partition, log_start_offset))

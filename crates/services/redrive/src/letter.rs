@@ -98,7 +98,7 @@ const DIALECTS: &[Dialect] = &[
 pub(crate) enum Identity {
     Same,
     Other,
-    /// The record at the source offset may not be the dead letter's original, for this reason.
+    /// The record at the dead letter's source offset may not be the one that failed. The string gives the reason.
     Doubtful(&'static str),
     /// The record at the source offset may be the one that failed, but the dead letter has nothing except the offset to confirm that.
     Unverified,
@@ -215,8 +215,8 @@ impl<'a> Letter<'a> {
             (Writer::Spring, _) => {
                 self.original_timestamp().map_or(Identity::Unverified, |it| same_if(it == source.timestamp))
             }
-            // A matching timestamp also identifies the source record, because Connect and Streams dead letters keep the original
-            // timestamp.
+            // Accept the record at the source offset as the one that failed if its content or its timestamp matches. Connect and Streams
+            // dead letters keep the original timestamp.
             (Writer::Connect | Writer::Streams, _)
                 if has_same_content || source.timestamp == self.record.timestamp =>
             {
@@ -228,7 +228,8 @@ impl<'a> Letter<'a> {
             (Writer::ShareGroup, Some(id)) if id != topic_id.to_string().as_bytes() => {
                 Identity::Doubtful("the source topic was restored or recreated")
             }
-            // Treat the source record as a different one if its leader epoch is later than the dead letter's: the offset was reused.
+            // If the record now at the source offset has a later leader epoch than the one recorded in the dead letter, it is a different
+            // record that reused the offset.
             (Writer::ShareGroup, Some(_)) => same_if(
                 dialect
                     .number(self.record, "leader.epoch")
@@ -247,7 +248,7 @@ impl<'a> Letter<'a> {
         self.dialect?.number(self.record, "timestamp")
     }
 
-    /// The original record, as far as the dead letter preserves it.
+    /// Reconstructs the original record from the dead-letter record, as far as possible.
     pub fn copy(&self) -> ConsumerRecord {
         let mut copy = self.record.clone();
         copy.timestamp = self.original_timestamp().unwrap_or(copy.timestamp);
@@ -277,7 +278,8 @@ impl<'a> Letter<'a> {
     }
 }
 
-/// How often a record was redriven. An unreadable count is one redrive.
+/// Reads from a record's header how many times it was redriven (resent from a dead-letter topic). A missing header counts as 0, and an
+/// invalid one as 1.
 pub(crate) fn redrive_count(record: &ConsumerRecord) -> u32 {
     let parse = |bytes| str::from_utf8(bytes).ok()?.parse().ok();
     record.header(REDRIVE_COUNT).map_or(0, |bytes| parse(bytes).unwrap_or(1))

@@ -23,7 +23,8 @@ pub struct Options {
     /// Selects only dead letters that match all these filters. The filters see the original record's key and value, and the dead letter's
     /// headers, partition, offset and timestamp.
     pub filters: Vec<Filter>,
-    /// Selects only dead letters before these offsets, by partition: [`crate::Report::end_offsets`] of a preview.
+    /// Limits the redrive to dead letters below these offsets, by partition. Pass the [`crate::Report::end_offsets`] of an earlier
+    /// preview run.
     pub end_offsets: Option<BTreeMap<i32, i64>>,
     /// The redrive ends after selecting this many dead letters.
     pub max_letters: Option<u64>,
@@ -31,10 +32,11 @@ pub struct Options {
     pub to: Option<String>,
     /// Whether all dead letters go to the topic `to`, even those that name a source topic.
     pub ignores_source: bool,
-    /// How many earlier redrives of a record are tolerated. With 0, a record that has failed again is skipped.
+    /// The maximum number of times that a dead letter may already have been resent and still be resent again. With 0, a record that
+    /// failed again after being resent is skipped.
     pub earlier_redrives: u32,
-    /// For a dead letter that has no copy of the failed record, whether to redrive the record at its source offset even if it may be a
-    /// different one.
+    /// Applies to dead letters that hold only the failed record's offset: whether to resend the record now at that offset, even if it may
+    /// not be the one that failed.
     pub trusts_offsets: bool,
     /// Whether to also resend dead letters that may already have been redriven before their topic was restored from a backup.
     pub allows_duplicates: bool,
@@ -44,7 +46,7 @@ pub struct Options {
     pub keeps_timestamps: bool,
     /// The maximum number of records sent per second.
     pub rate: Option<NonZeroU32>,
-    /// With a registry, filters and edits see keys and values that name a schema as JSON.
+    /// The schema registry client. If it is set, keys and values that have a schema id are decoded to JSON for filters and edits.
     pub registry: Option<RegistryClient>,
 }
 

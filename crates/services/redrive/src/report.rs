@@ -7,7 +7,8 @@ use serde::Serialize;
 
 use crate::letter::Letter;
 
-/// The maximum number of report rows by cause and source topic. Further combinations share one row.
+/// The maximum number of rows in the redrive report, which has one row per failure cause and source topic. Any further combinations are
+/// summed in a single row.
 const MAX_CAUSES: usize = 200;
 const OTHER_CAUSES: &str = "(other causes)";
 const MAX_TEXT_BYTES: usize = 300;
@@ -37,15 +38,15 @@ pub struct Report {
     pub causes: Vec<Cause>,
     pub skipped: Vec<Skipped>,
     pub targets: Vec<Target>,
-    /// The number of selected dead letters whose original record is read by offset, with no data in the dead letter to verify that it is
-    /// the same record.
+    /// The number of selected dead letters whose original record is fetched by offset without verification, because the dead letter has
+    /// no data to compare with that record.
     pub unverified: u64,
     /// The number of share group dead letters that are redriven without the original headers, because the original record is no longer in
     /// the source topic.
     pub without_headers: u64,
     /// An example of the redrive's edits: the first record value that they changed.
     pub edit_example: Option<EditExample>,
-    /// False if the run ended before the end of the topic.
+    /// Whether the redrive reached the end of the dead-letter topic.
     pub is_complete: bool,
     /// The offset up to which each partition of the dead-letter topic was read.
     pub end_offsets: BTreeMap<i32, i64>,
@@ -93,7 +94,7 @@ pub struct Skipped {
     pub message: String,
 }
 
-/// A topic that receives records.
+/// A topic to which a redrive sends dead letters.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Target {
     pub topic: String,

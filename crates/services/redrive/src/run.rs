@@ -86,8 +86,8 @@ impl<'a> Run<'a> {
         run.plan(available).await.map(|()| run)
     }
 
-    /// Starts reading each partition at its first dead letter that has not been redriven, and deletes the ledger entries below the log
-    /// start offsets.
+    /// Starts reading each partition at its first dead letter that has not been redriven. Also deletes the stored redrive progress for
+    /// offsets below the log start offsets.
     async fn plan(&mut self, mut ranges: BTreeMap<i32, Range<i64>>) -> Result<()> {
         let mut tombstones = Vec::new();
         for (partition, range) in &mut ranges {

@@ -16,7 +16,8 @@ const MAX_TRANSACTION_RECORDS: usize = 2_000;
 const MAX_TRANSACTION_BYTES: usize = 4 << 20;
 /// A rate-limited redrive sizes its transactions so that it commits about this many per second.
 const TRANSACTIONS_PER_SECOND: usize = 5;
-/// After a kill, `read_committed` consumers of the targets wait this long for the open transaction, or until the next run starts.
+/// The redrive's transaction timeout. If a redrive is killed, its open transaction blocks `read_committed` consumers of the target topics
+/// for this long, or until the next redrive starts.
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// The producer's request size limit, raised from the default of 1 MiB so that the topic's `max.message.bytes` is the effective limit.
 const MAX_REQUEST_BYTES: usize = 32 << 20;
@@ -137,7 +138,8 @@ impl Sender {
         ClientThread::common()?.run(move |runtime| async move { runtime.sleep(wait).await }).await
     }
 
-    /// Sends records and their ledger update in one transaction. If a rejected record aborts it, returns that record's error.
+    /// Resends dead letters and records them as resent in the ledger topic, in one transaction. If a rejected record aborts the
+    /// transaction, returns that record's error.
     async fn transact(&mut self, records: &[Outgoing], ledger: &mut Ledger) -> Result<Option<Error>> {
         let transaction = self.producer.begin().await?;
         let mut deliveries = Vec::with_capacity(records.len());

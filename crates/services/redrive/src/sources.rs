@@ -9,7 +9,7 @@ use headwater_client::shared::{BaseConfig, ConsumerRecord};
 
 use crate::reader::Reader;
 
-/// The maximum number of cached ranges of source records. The newest range is kept whatever its size.
+/// The maximum number of cached ranges of records from the original topics. The newest range is never evicted, however large it is.
 const MAX_WINDOWS: usize = 256;
 const MAX_BYTES: usize = 16 << 20;
 

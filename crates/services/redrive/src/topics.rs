@@ -57,7 +57,7 @@ impl Topics {
         Self { admin, dead_letter_topic: dead_letter_topic.to_owned(), cache: HashMap::new() }
     }
 
-    /// The id of the dead-letter topic and its number of partitions, never from the cache.
+    /// Requests the dead-letter topic's id and partition count from the cluster, bypassing the cache.
     pub async fn dead_letter_topic(&self) -> Result<(Uuid, i32)> {
         let name = &self.dead_letter_topic;
         match self.admin.describe_topic(name).await {

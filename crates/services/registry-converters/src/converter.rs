@@ -14,7 +14,7 @@ use headwater_serdes::{
 use crate::settings::{Options, Selection};
 use crate::{avro, json_schema, protobuf};
 
-/// A cache is cleared when it reaches this many entries.
+/// The maximum number of entries in each of the converter's caches. A full cache is cleared.
 const MAX_CACHED: usize = 4096;
 
 /// Converts the keys, or the values, of one task.
@@ -25,7 +25,8 @@ pub struct RegistryConverter {
     client: RegistryClient,
     /// Cached serialization targets, by Connect schema identity and then by topic.
     targets: SchemaCache<HashMap<String, Arc<Target>>>,
-    /// Serialization targets by topic and schema text, for equal schemas with different identities and for schemaless values.
+    /// A cache of the schemas to serialize with, keyed by topic and schema text. It serves schemaless values, and Connect schemas that
+    /// are equal but are separate objects.
     targets_by_text: HashMap<(String, String), Arc<Target>>,
     /// Cached readers, by the address of the parsed schema, because a schema id differs in meaning between contexts.
     readers: HashMap<usize, Readers>,
@@ -81,7 +82,7 @@ impl RegistryConverter {
         })
     }
 
-    /// Appends the schema id and the record. After an error, `out` may end with a part of them.
+    /// Serializes `data` and appends it to `out`, preceded by its schema id. After an error, `out` may end with partial output.
     pub async fn serialize(
         &mut self,
         topic: &str,

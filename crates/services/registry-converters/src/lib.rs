@@ -25,7 +25,7 @@ pub use converter::RegistryConverter;
 use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_serdes::SchemaType;
 
-/// A class of converters.
+/// A converter plugin that uses a schema registry: its Java class name and schema format.
 pub struct RegistryPlugin {
     pub class: &'static str,
     format: SchemaType,
@@ -51,7 +51,7 @@ impl RegistryPlugin {
         settings::config_def(self.format)
     }
 
-    /// Reads the TLS stores that the settings name, and makes no request.
+    /// Creates a converter. This loads the configured TLS key store and trust store, but sends no request to the schema registry.
     pub fn create(&self, settings: &Properties, is_key: bool) -> Result<RegistryConverter> {
         RegistryConverter::new(self.format, settings, is_key)
     }

@@ -30,11 +30,12 @@ fn scrub_setting() -> Setting {
 }
 
 settings! {
-    /// Defined for validation and forms. The registry client parses these settings itself.
+    /// The schema registry client's settings, declared here only for validation and for the console's forms. The client parses them
+    /// itself.
     struct ClientConfig {
         /// The URLs of the registry.
         _urls: Vec<String> = list("schema.registry.url").required().non_empty();
-        /// Where user name and password are.
+        /// The source of the user name and password for basic authentication with the schema registry.
         _credentials_source: String = string("basic.auth.credentials.source")
             .one_of(&["URL", "USER_INFO", "SASL_INHERIT"])
             .low();
@@ -60,13 +61,13 @@ settings! {
         registers: bool = boolean("auto.register.schemas").default(true).low();
         /// Whether schemas are normalized when they are registered or looked up.
         normalizes: bool = boolean("normalize.schemas").default(false).low();
-        /// Without auto.register.schemas: write with the subject's latest version.
+        /// Whether records are written with the subject's latest schema version. Applies only if auto.register.schemas is false.
         uses_latest: bool = boolean("use.latest.version").default(false).low();
-        /// Whether that version must be able to read the record's own schema.
+        /// With use.latest.version: whether the subject's latest version must be able to read data written with the record's own schema.
         is_latest_strict: bool = boolean("latest.compatibility.strict").default(true).low();
-        /// Without auto.register.schemas: write with this schema.
+        /// The id of the registered schema with which records are written. Applies only if auto.register.schemas is false.
         schema_id: i32 = int("use.schema.id").default(-1).low();
-        /// Whether that schema must be able to read the record's own schema.
+        /// Whether the schema selected by use.schema.id must be backward compatible with the record's own schema.
         is_id_strict: bool = boolean("id.compatibility.strict").default(true).low();
         /// How the subjects of keys are named.
         key_strategy: StrategyClass = class("key.subject.name.strategy").default(StrategyClass::Topic).low();
@@ -98,9 +99,10 @@ settings! {
     struct AvroConfig {
         /// Whether Connect's names, versions and parameters are kept in the schema.
         has_connect_metadata: bool = boolean("connect.meta.data").default(true).low();
-        /// Whether the fields for a union's named types have their full names.
+        /// Whether the struct fields that represent the named types of an Avro union use those types' full names, including the
+        /// namespace.
         uses_full_names: bool = boolean(ENHANCED_AVRO).default(false).low();
-        /// The setting of the Protobuf converter has the same effect.
+        /// The Protobuf converter's enhanced.protobuf.schema.support, accepted as an alias of enhanced.avro.schema.support.
         full_names_alias: bool = external(ENHANCED_PROTOBUF).map(is_true);
         scrubs_names: bool = scrub_setting();
         .define(only("flatten.singleton.unions", true));
@@ -111,7 +113,7 @@ settings! {
 settings! {
     #[derive(Default)]
     struct ProtobufConfig {
-        /// Whether optional fields get the label optional, so that null is kept.
+        /// Whether nullable fields are declared with Protobuf's optional keyword, so that null values are preserved.
         labels_optional: bool = boolean("optional.for.nullables").default(false).low();
         /// Whether optional fields use Google's wrapper types, so that null is kept.
         wraps_optional: bool = boolean("wrapper.for.nullables").default(false).low();
@@ -119,11 +121,11 @@ settings! {
         enums_as_numbers: bool = boolean("int.for.enums").default(false).low();
         /// Whether the members of a oneof are read as ordinary fields.
         flattens_oneofs: bool = boolean("flatten.unions").default(false).low();
-        /// Whether the field for a oneof has its index in its name.
+        /// Whether the name of the Connect field for a Protobuf oneof includes the oneof's index.
         indexes_oneofs: bool = boolean("generate.index.for.unions").default(true).low();
         /// Whether schemas are named with their package.
         uses_full_names: bool = boolean(ENHANCED_PROTOBUF).default(false).low();
-        /// The setting of the Avro converter has the same effect.
+        /// The Avro converter's enhanced.avro.schema.support, accepted as an alias of enhanced.protobuf.schema.support.
         full_names_alias: bool = external(ENHANCED_AVRO).map(is_true);
         scrubs_names: bool = scrub_setting();
         .define(only("wrapper.for.raw.primitives", true));
@@ -171,7 +173,7 @@ pub(crate) enum Selection {
     },
 }
 
-/// The settings of all three formats; those of another format are false.
+/// The combined options of the Avro, Protobuf and JSON Schema converters. Options that do not apply to this converter's format are false.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Options {
     pub selection: Selection,

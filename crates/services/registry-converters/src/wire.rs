@@ -9,7 +9,8 @@ pub(crate) fn undecodable(error: DecodeError) -> ConnectError {
     ConnectError::data(error.to_string())
 }
 
-/// A generic decoding error. Records are validated before they are read, which gives more detailed messages.
+/// Creates a generic error for a record that does not match its schema. It needs no details, because the validation that precedes
+/// decoding reports them.
 pub(crate) fn malformed() -> ConnectError {
     ConnectError::data("The record does not fit its schema")
 }
@@ -33,7 +34,7 @@ pub(crate) fn checked<'a>(value: &'a Value, schema: &'a Schema, options: &Option
     }
 }
 
-/// The unscaled bytes of a decimal that has its schema's scale.
+/// Encodes a decimal's unscaled value as bytes. Fails if the decimal's scale differs from its schema's.
 pub(crate) fn unscaled(decimal: &BigDecimal, schema: &Schema) -> Result<Vec<u8>> {
     match (schema.logical(), decimal.fractional_digit_count()) {
         (Some(Logical::Decimal { scale }), actual) if i64::from(scale) == actual => {

@@ -18,7 +18,7 @@ pub(crate) const CLIENT_ID: &str = "headwater-registry";
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const IN_PROGRESS: &str = "an election is in progress";
 
-/// Joins the group, and reports every change of leader until the host stops.
+/// Joins the schema registry's leader election group. The returned channel reports every leader change until the service host stops.
 pub(crate) fn start(context: &Context) -> watch::Receiver<Leader> {
     let (leader, receiver) = watch::channel(Leader::Unknown(IN_PROGRESS.to_owned()));
     let group = context.settings().text("schema.registry.group.id").unwrap_or_default().to_owned();

@@ -20,9 +20,10 @@ use crate::store::Store;
 const LEADER_TIMEOUT: Duration = Duration::from_secs(20);
 /// The pause before a write is forwarded again to a leader that did not respond.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
-/// The leader can change while a forwarded request is in flight, so its receiver may forward it again. This limit ends a cycle.
+/// The maximum number of times that a request is forwarded to the registry's leader, which prevents loops. Several hops may be needed,
+/// because the leader can change while a request is in flight.
 const MAX_HOPS: usize = 3;
-/// A request has this header once for each time that it was forwarded.
+/// The HTTP header that is added to a request each time it is forwarded to another registry instance.
 const FORWARDED: &str = "x-forward";
 
 /// The result of a registry write: executed by this instance, or forwarded to the leader.

@@ -33,7 +33,8 @@ pub static REGISTRY: Service = Service {
     settings: settings::ROWS,
     media_types: rest::REQUEST_TYPES,
     error_response: failure::host_error_response,
-    // Also serve these paths without the service prefix, because the leader election identifies the leader only by host and port.
+    // Also serve these paths without the `/registry` prefix, because other instances learn only the leader's host and port from the
+    // election.
     root_paths: &["/subjects", "/config", "/mode", "/contexts"],
     ..Service::new("registry", "/registry", |context| {
         context.exempt_from_audit(rest::is_lookup);

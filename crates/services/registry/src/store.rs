@@ -13,13 +13,14 @@ use headwater_subjects::{Record, Registry};
 use tokio::sync::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
-/// How long one step of reading or writing may take. Shorter than the host's limit for a request, so that the response names the cause.
+/// The timeout for one read or write operation on the schemas topic. It is shorter than the HTTP request timeout, so that the error
+/// response can name the cause.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a request waits to read the schemas topic to its end before it uses the cached state, so that reads keep working while the
 /// brokers are down.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a writer is reused before it fences other writers again. Fencing holds only while the brokers remember its transactional id
-/// and producer id, by default for days.
+/// How long the registry reuses its transactional writer before fencing other writers again. Fencing must be renewed because it lasts
+/// only while the brokers remember the transactional id and producer id, by default for days.
 const FENCE_LIFETIME: Duration = Duration::from_secs(600);
 /// The approximate size of the record batches passed to the loader thread at startup. At most `LOAD_QUEUE` batches are queued.
 const LOAD_BATCH_BYTES: usize = 256 << 10;
@@ -32,7 +33,8 @@ struct ReplayState {
     skipped: AtomicI64,
 }
 
-/// Applies records on a thread of its own while the client's thread reads the next ones, which nearly halves the time of a start.
+/// Applies the schemas topic's records on a separate thread while the Kafka client reads the next ones. This nearly halves the registry's
+/// startup time.
 struct Loader {
     batch: Vec<ConsumerRecord>,
     batch_bytes: usize,
@@ -212,14 +214,14 @@ pub(crate) struct WriteLock<'a> {
 impl WriteLock<'_> {
     /// Appends the records atomically and reads them back. False means that they did not take effect because another writer came first.
     pub(crate) async fn append(mut self, records: Vec<Record>) -> Result<bool> {
-        // The writer is cached again only after a successful write. After an error or a cancellation the outcome is unknown, until the
-        // next writer fences this one.
+        // Take the topic writer out of its slot, and put it back only after a successful write. After an error or a cancellation, the
+        // write's outcome is unknown until a new writer fences this one.
         let (mut writer, fenced_at) = self.slot.take().expect("`lock` has made a writer");
         match writer.write_all(records.into_iter().map(entry)).await {
             Ok(base_offset) => {
                 *self.slot = Some((writer, fenced_at));
-                // Report a conflict if replay skipped any of these records: a deposed leader of another registry implementation is not
-                // fenced, and may have taken the same schema id first.
+                // Report a write conflict if any of these records was skipped when read back from the schemas topic. A former leader that
+                // runs another registry implementation is not fenced, so it may have written the same schema id first.
                 Ok(self.store.applied.skipped.load(Ordering::Acquire) < base_offset)
             }
             Err(error) if error.is_fenced() && !error.may_have_been_written() => Ok(false),

@@ -62,7 +62,8 @@ impl Format {
     }
 }
 
-/// Avro's JSON encoding and Protobuf's default values, as Confluent's proxy has them.
+/// Returns the JSON conversion options that match Confluent's REST proxy: Avro uses its standard JSON encoding, and Protobuf includes
+/// fields with default values.
 fn json_options() -> JsonOptions {
     JsonOptions { avro_style: AvroStyle::Standard, protobuf_defaults: true, ..JsonOptions::default() }
 }
@@ -105,7 +106,7 @@ pub(crate) struct Serializer {
 }
 
 impl Serializer {
-    /// A serializer without a schema. If the format needs one, it accepts only null.
+    /// Creates a serializer without a schema. If the format requires a schema, the serializer accepts only null.
     pub(crate) fn without_schema(format: Format, part: Part) -> Serializer {
         Serializer { format, schema: None, part }
     }
@@ -135,7 +136,7 @@ impl Serializer {
         })
     }
 
-    /// Sets the record's key or value, and returns its size. JSON's null is `None`.
+    /// Serializes `data` as the record's key or value, and returns its size. Pass `None` for a JSON null.
     pub(crate) fn write(&self, data: Option<&RawValue>, record: &mut Record) -> Result<usize> {
         let Some(json) = data.map(RawValue::get) else { return Ok(0) };
         let name = part_name(self.part);
@@ -178,8 +179,8 @@ pub(crate) fn from_base64(name: &str, text: &str) -> Result<Vec<u8>> {
         .map_err(|error| ErrorKind::Conversion.with(format!("The {name} is not Base64: {error}")))
 }
 
-/// Valid JSON without white space and needless escapes, so that equal keys have equal bytes and one partition. Unlike parsing it into
-/// a tree, this keeps the order of members and every digit.
+/// Removes whitespace and unnecessary escapes from valid JSON, so that equal record keys have the same bytes and go to the same
+/// partition. Unlike parsing and reserializing, this preserves member order and all digits of numbers.
 fn compact(json: &str) -> Result<Vec<u8>> {
     let mut out = Vec::with_capacity(json.len());
     let mut rest = json;

@@ -62,8 +62,8 @@ impl Instance {
         }
     }
 
-    /// Polls records, which are redelivered until a call of [`Instance::set_undelivered`] omits them. A response must not combine two
-    /// polls, because the second may commit the records of the first.
+    /// Polls the consumer and marks the records as undelivered, so that they are returned again unless [`Instance::set_undelivered`]
+    /// clears them. An HTTP response must not combine two polls, because the second may commit the records of the first.
     pub(crate) async fn poll(&mut self, timeout: Duration) -> Result<Vec<ConsumerRecord>> {
         let mut deadline = Instant::now() + if self.is_joining { JOIN_TIMEOUT } else { timeout };
         loop {
@@ -84,8 +84,8 @@ impl Instance {
         }
     }
 
-    /// Polls the consumer. An invalid position fails one request; the next one resumes without skipping any record that is still in the
-    /// log.
+    /// Polls the consumer. If its position is no longer valid, for example after a log truncation, this request fails. The next request
+    /// resumes without skipping any record that is still in the log.
     async fn poll_event(&mut self, timeout: Duration) -> Result<ConsumerEvent> {
         let event = self.consumer.poll_event(timeout).await;
         let Some(discontinuity) = event.as_ref().err().and_then(|error| error.discontinuity()) else {

@@ -4,7 +4,7 @@ use std::borrow::Borrow;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The most schema text in one cache.
+/// The maximum total size of the schema texts in one cache, in bytes.
 const MAX_BYTES: usize = 64 << 20;
 
 pub(crate) struct Cache<K, V> {

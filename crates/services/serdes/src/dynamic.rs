@@ -57,7 +57,7 @@ impl RegistryClient {
         Decoded::new(self.schema(frame.id).await?, frame, options)
     }
 
-    /// Converts a key or value of a topic to JSON. The topic's subject decides in which context the id is looked up.
+    /// Converts a record key or value to JSON. Its schema id is looked up in the schema registry context of the topic's subject.
     pub async fn decode_from(
         &self,
         topic: &str,
@@ -123,7 +123,7 @@ impl Encoder {
         &self.codec
     }
 
-    /// The key or value that a JSON text describes.
+    /// Serializes a record key or value from its JSON text, and adds the schema id.
     pub fn encode(&self, json: &str, headers: &mut Headers) -> Result<Vec<u8>> {
         self.frame(json.len(), headers, |out| Ok(self.codec.from_json(json, out)?))
     }

@@ -93,7 +93,7 @@ impl ResolvedSchema {
         self.codec.as_ref().map_err(Clone::clone)
     }
 
-    /// Whether the two have the same stored text and the same references.
+    /// Whether two schemas have the same canonical text and the same references.
     pub fn is_same(&self, other: &Self) -> bool {
         self.parsed.canonical() == other.parsed.canonical()
             && self.source.references == other.source.references

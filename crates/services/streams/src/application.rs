@@ -25,7 +25,8 @@ pub trait Connect {
     /// Creates a streams application for the cluster at `bootstrap_servers` (comma-separated `host:port` addresses).
     fn connect(self, bootstrap_servers: &str) -> Application;
 
-    /// An application whose clients use this configuration. Client settings given with [`Application::set`] then need a prefix.
+    /// Creates a Streams application whose Kafka clients use the configuration `base`. Any further client setting given with
+    /// [`Application::set`] must have a prefix such as `consumer.`.
     fn connect_with(self, base: &BaseConfig) -> Application;
 }
 
@@ -61,7 +62,8 @@ pub struct Application {
     listeners: Listeners,
 }
 
-/// The in-memory state and process id of a simulated machine, which outlive its instances as a state directory would.
+/// An in-memory replacement for the state directory in simulations. It keeps the state stores and the process id across restarts of a
+/// Streams instance.
 #[doc(hidden)]
 #[derive(Clone)]
 pub struct SimulatedState(State);
@@ -74,8 +76,8 @@ impl SimulatedState {
 }
 
 impl Application {
-    /// Sets a setting of the library or of its clients. A prefix `consumer.`, `main.consumer.`, `restore.consumer.`, `producer.` or
-    /// `admin.` selects clients, and `topic.` sets a configuration of the internal topics.
+    /// Sets a property of the streams application or its Kafka clients. The prefixes `consumer.`, `main.consumer.`, `restore.consumer.`,
+    /// `producer.` and `admin.` limit it to those clients, and `topic.` applies it to the internal topics.
     pub fn set(mut self, key: &str, value: impl Display) -> Application {
         self.properties.insert(key.to_owned(), value.to_string());
         self
@@ -126,7 +128,8 @@ impl Application {
         self.set("statestore.cache.max.bytes", bytes)
     }
 
-    /// How many other instances keep a copy of each task's stores (`num.standby.replicas`). It changes the group's configuration.
+    /// Sets how many other instances keep a standby copy of each task's state stores (`num.standby.replicas`). The value is written to
+    /// the streams group's configuration on the broker.
     pub fn standby_replicas(self, count: u16) -> Application {
         self.set("num.standby.replicas", count)
     }
@@ -191,7 +194,7 @@ impl Application {
         let placement = Some(Placement::new(pool, config.threads));
         let config = Config { listeners: self.listeners, placement, ..config };
         let (started, has_started) = oneshot::channel();
-        // Opening and closing state stores is blocking I/O, which must not delay the heartbeats of other instances.
+        // Run on the pool's background core: opening and closing state stores blocks, and must not delay other instances' heartbeats.
         pool.0.runtime.spawn_on(pool.0.background_core(), "streams-supervisor", move |runtime| {
             run(runtime, self.topology, config, started)
         });

@@ -82,7 +82,7 @@ pub(crate) struct Config {
     pub(crate) max_poll_interval_ms: i32,
     pub(crate) bad_records: BadRecords,
     pub(crate) listeners: Listeners,
-    /// The source topics whose keys must hash to their partitions.
+    /// The source topics in which each record must be in the partition given by the hash of its key.
     pub(crate) hashed_topics: Vec<String>,
     pub(crate) checks_state: bool,
     pub(crate) watermark_idle_timeout: Duration,

@@ -25,7 +25,7 @@ pub enum ErrorKind {
     Unavailable,
     /// The application has stopped.
     Stopped,
-    /// The state does not belong to the committed offsets, because those or a changelog were deleted.
+    /// The state stores do not match the committed offsets, because the offsets or a changelog topic were deleted.
     Inconsistent,
 }
 

@@ -214,7 +214,7 @@ impl Instance {
         self.threads.iter().for_each(|thread| thread.wake_thread.notify_one());
     }
 
-    /// Stops the instance. The first error is its result.
+    /// Stops the Streams instance because of an error. If several errors occur, the first is the one returned to the application.
     pub(crate) fn fail(&self, error: Error) {
         tracing::error!(application = self.topology.application_id(), %error, "the application is stopping");
         lock(&self.failure).get_or_insert(error);

@@ -4,7 +4,8 @@ use headwater_runtime::metrics::text::{Format, Kind, Text};
 
 use crate::machine::assignment::TaskId;
 
-/// A snapshot of one instance. Counters start at 0 with the instance and include work that was rolled back.
+/// A snapshot of the metrics of one streams application instance. Counters start at 0 when the instance starts, and include work that was
+/// later rolled back.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Metrics {

@@ -41,8 +41,8 @@ pub(crate) struct Shared {
 }
 
 impl Pool {
-    /// Starts `threads` threads that process records, and two for heartbeats and background work. The database is in
-    /// `state_dir`, and is opened for the first application that has stores.
+    /// Starts `threads` processing threads, plus two threads for heartbeats and background work. The state store database in `state_dir`
+    /// is not opened until an application has state stores.
     ///
     /// # Errors
     /// A thread cannot be started.
@@ -100,7 +100,7 @@ pub(crate) struct Placement {
 }
 
 impl Placement {
-    /// Puts each stream thread on the core that has the fewest.
+    /// Assigns each new stream thread to the core that has the fewest stream threads.
     pub(crate) fn new(pool: &Pool, threads: usize) -> Placement {
         let mut loads = lock(&pool.0.loads);
         let choose = |_| {

@@ -8,7 +8,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::lookup::{LogRanges, Topics};
 use crate::state::BufferedStore;
 
-/// Records of one partition that are stored in one batch.
+/// The maximum number of changelog records of one partition that are written to a state store in one batch during restoration.
 const RECORDS_PER_BATCH: usize = 4_000;
 
 struct Changelog {

@@ -1,4 +1,5 @@
-//! Starts the parts of an instance, and stops them in order. It runs on the control thread, or on a pool's background thread.
+//! Starts the async tasks that make up a Streams instance, and stops them in order. It runs on the control thread, or on a pool's
+//! background thread.
 
 use std::sync::Arc;
 
@@ -27,7 +28,8 @@ pub(crate) struct Prepared {
     listener: Option<Listener>,
 }
 
-/// Checks the topics, and opens the query listener and, unless `state` is given, the state directory.
+/// Prepares an application instance for startup: validates its topics, opens the listener for interactive queries, and opens the state
+/// directory unless `state` is given.
 pub(crate) async fn prepare(
     runtime: Runtime,
     topology: Topology,
@@ -148,7 +150,8 @@ async fn session_timeout_ms(admin: &Admin, group: &str) -> Result<u64> {
     Ok(value.and_then(|value| value.parse().ok()).unwrap_or(DEFAULT_SESSION_TIMEOUT_MS))
 }
 
-/// Fails the instance if its task is dropped before it ends, which is what a panic in the library leads to.
+/// A guard that fails the streams instance if the async task holding it is dropped before finishing, which happens when the library
+/// panics.
 struct PanicGuard {
     instance: Option<Arc<Instance>>,
     name: &'static str,
@@ -162,7 +165,8 @@ impl Drop for PanicGuard {
     }
 }
 
-/// Runs a part of the instance on a core. An error fails the instance. The receiver completes when the part has ended.
+/// Spawns an async task of the Streams instance on the given core. An error in the task fails the instance. The returned receiver
+/// completes when the task has ended.
 fn spawn(
     instance: &Arc<Instance>,
     core: usize,
@@ -182,7 +186,8 @@ fn spawn(
     has_ended
 }
 
-/// Runs a part of the instance on the background core, like [`spawn`], and cancels it when the instance begins to stop.
+/// Spawns an async task of the Streams instance on the core for background work, like [`spawn`], and cancels it when the instance begins
+/// to stop.
 fn spawn_background(
     instance: &Arc<Instance>,
     name: &'static str,

@@ -15,7 +15,8 @@ use crate::inter_broker::{InterBrokerSender, InternalProducer};
 
 /// The pause between writes of buffered events to the audit topic.
 const INTERVAL: Duration = Duration::from_millis(250);
-/// How long appends fail before a warning, and the time between warnings. Shorter failures are part of every failover.
+/// How long appends to the audit topic must keep failing before a warning is logged, and the interval between warnings. Shorter failures
+/// are normal during a failover.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a shutdown waits for the last appends.
 const STOP_TIMEOUT: Duration = Duration::from_secs(1);

@@ -1,4 +1,5 @@
-//! The broker of a node: what requests need beyond the [`SharedServer`].
+//! The state of a node's broker role. Request handlers use it together with [`SharedServer`], the state that the broker and controller
+//! roles share.
 //!
 //! [`node`](crate::node) builds a [`Broker`] if `process.roles` includes it, and every handler that needs partitions, groups or
 //! sessions uses it. It has no logic of its own: that is in the partitions, the quorum and the state machines.
@@ -35,17 +36,17 @@ pub struct Broker {
     pub data: Arc<DataDirectories>,
     /// The partitions of this node.
     pub partitions: Arc<PartitionTable>,
-    /// Threads that bring cold ranges into the page cache.
+    /// The I/O threads that read log data that is not in the page cache.
     pub cold_reads: IoPool,
     /// Tiered storage, if it is enabled on this broker.
     pub remote: Option<Arc<RemoteLogManager>>,
     /// Allocates producer ids from the blocks that the controller assigns to this broker.
     pub producer_ids: ProducerIds,
-    /// Groups and committed offsets.
+    /// This broker's group coordinators, which manage groups and their committed offsets.
     pub groups: Arc<GroupCoordinators>,
     /// This broker's transaction coordinators.
     pub transactions: Arc<TransactionCoordinators>,
-    /// Holds back commits while a backup reads its offsets.
+    /// Delays transaction commits while a backup reads a consistent set of offsets.
     pub(crate) commit_pause: CommitPause,
     /// Share sessions, share partitions, and access to share coordinators.
     pub(crate) shares: Arc<SharePartitionManager>,

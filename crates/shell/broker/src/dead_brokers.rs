@@ -25,7 +25,8 @@ use crate::shared_server::SharedServer;
 
 /// How long a connection may take to be accepted or refused.
 const CONNECT_MOST: Duration = Duration::from_secs(1);
-/// The initial and maximum back-off for first reaching a broker. An Apache Kafka broker listens only after it is unfenced.
+/// The initial and maximum back-off between attempts to connect to a broker for the first time. Retries are needed because an Apache
+/// Kafka broker starts listening only after it is unfenced.
 const REACH_AGAIN_MS: (u64, u64) = (100, 300_000);
 /// The initial and maximum back-off for probing a disconnected broker. An exiting process may close its listener last.
 const PROBE_AGAIN_MS: (u64, u64) = (10, 500);
@@ -39,7 +40,7 @@ impl Drop for WatchTask {
     }
 }
 
-/// Watches the brokers of other nodes, as long as it is polled.
+/// Monitors the other nodes' brokers to detect when their processes die. Runs until the future is dropped.
 pub(crate) async fn run(server: Arc<SharedServer>) {
     let mut images = server.quorum.images();
     let mut watched: BTreeMap<Incarnation, WatchTask> = BTreeMap::new();

@@ -6,8 +6,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// The logger that all others inherit from.
 pub const ROOT: &str = "root";
 
-/// The loggers of this node. A logger inherits from its name's prefix, and all inherit from [`ROOT`]. Storage loggers without their own
-/// level use that of the broker logger with the same suffix, because administrators and existing filters treat both crates as one.
+/// The names of this node's loggers. A logger inherits the level of its parent module, and ultimately of [`ROOT`]. A storage crate logger
+/// without its own level uses that of the broker crate's logger with the same module path, because administrators and existing log
+/// filters treat the two crates as one.
 pub const KNOWN: &[&str] = &[
     "headwater",
     "headwater_broker",

@@ -24,7 +24,7 @@ impl ProducerIds {
         self.block.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The next id, if the block has one.
+    /// Takes the next producer id from this broker's current block of ids; `None` if the block is used up.
     pub fn take(&self) -> Option<ProducerId> {
         let mut block = self.block();
         (block.next < block.end).then(|| {

@@ -33,7 +33,7 @@ const MAX_RECORD_ERRORS: usize = 100;
 /// The size limit of a validation error message. It can quote names from a schema, and a string in a Produce response has at most
 /// 32,767 bytes.
 const MAX_MESSAGE_BYTES: usize = 1000;
-/// A thread keeps a buffer for decompressed records up to this size.
+/// The maximum size of the record decompression buffer that a thread keeps for reuse.
 const MAX_KEPT_BUFFER_BYTES: usize = 4 << 20;
 
 /// Validates records against the registered schemas. Its functions may run for a long time, and a panic in them does not stop the node.
@@ -77,7 +77,7 @@ pub(crate) struct Installed {
     pub(crate) validator: Arc<dyn RecordValidator>,
     threads: OnceLock<Option<IoPool>>,
     waiting_bytes: Permits,
-    /// Requests that the task which reads the schemas topic catch up with the log end.
+    /// The channel for asking the reader task of the schemas topic to catch up with the log end.
     catch_ups: mpsc::Sender<CatchUp>,
     /// Whether the schema validator has finished its initial read of the schemas topic.
     pub(crate) is_loaded: AtomicBool,
@@ -93,8 +93,8 @@ pub(crate) struct Admission {
 enum Verdict {
     Valid,
     Refused(Refused),
-    /// The record's schema is not among the known schemas. The record is rejected only if those are up to date; otherwise it is checked
-    /// again.
+    /// The record's schema is not in the broker's copy of the registered schemas. The record is rejected only if that copy is up to date;
+    /// otherwise it is checked again.
     Unregistered(Refused),
 }
 
@@ -162,7 +162,8 @@ impl Installed {
 }
 
 impl Admission {
-    /// Returns the batch if it may be appended. `version` is that of its Produce request.
+    /// Runs schema validation on a produced batch, and returns the batch if it may be appended. `version` is the Produce request's
+    /// version.
     pub(crate) async fn validate(
         &self,
         runtime: &Runtime,

@@ -1,5 +1,5 @@
-//! The task that applies the schemas topic to the validator: when a batch's validation requests a catch-up, and otherwise once a
-//! second.
+//! The task that reads new records of the schemas topic into the broker's schema validator. It runs once a second, and also on demand
+//! when validating a batch needs the latest schemas.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -34,7 +34,7 @@ use crate::tls::links::Links;
 pub struct Limits {
     /// `socket.request.max.bytes`: the longest frame.
     pub request_max_bytes: i32,
-    /// `queued.max.request.bytes`: memory for frames that do not fit a core's scratch buffer.
+    /// `queued.max.request.bytes`: the memory limit for requests that are too large for the per-core read buffer.
     pub request_memory_bytes: u64,
     /// `fetch.max.bytes`: the size limit of a Fetch response.
     pub fetch_max_bytes: u64,

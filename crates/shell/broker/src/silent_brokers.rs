@@ -24,8 +24,8 @@ use headwater_protocol::messages::broker_registration_request::Feature;
 
 use crate::shared_server::SharedServer;
 
-/// The feature whose maximum level carries the broker's failover timeout in its registration. Any controller accepts and stores an
-/// unknown feature whose range includes level 0.
+/// The name of a pseudo-feature with which a broker announces its failover timeout when it registers: the maximum level is the timeout in
+/// milliseconds. Any controller accepts and stores an unknown feature whose range includes level 0.
 const FEATURE: &str = "headwater.failover.timeout.ms";
 const CHECK_INTERVAL: Duration = Duration::from_millis(125);
 const HEARTBEATS_PER_TIMEOUT: u32 = 4;
@@ -37,7 +37,8 @@ pub(crate) fn feature(config: &NodeConfig) -> Option<Feature> {
     Some(Feature { name: FEATURE.to_owned(), min_supported_version: 0, max_supported_version: timeout_ms })
 }
 
-/// The longest heartbeat interval that suits the broker's failover timeout; `None` if there is no such timeout.
+/// Returns the maximum heartbeat interval, which is a fraction of the broker's failover timeout; `None` if it has no such timeout. The
+/// failover timeout is the time after which an unresponsive broker is fenced.
 pub(crate) fn heartbeat_interval(config: &NodeConfig) -> Option<Duration> {
     config.failover_timeout_ms().map(|timeout_ms| milliseconds(timeout_ms) / HEARTBEATS_PER_TIMEOUT)
 }
@@ -73,7 +74,8 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
         } else if let Some((broker, timeout)) =
             watched(&server, &image).find(|(it, _)| Some(it.id) == former_leader)
         {
-            // Keep counting the former quorum leader's time without heartbeats during the election, which can take several rounds.
+            // While a new quorum leader is being elected, which can take several rounds, count that time toward the failover timeout of
+            // the broker on the former leader's node.
             advance(&server, broker, timeout);
         } else {
             server.heartbeat_ages.reset();
@@ -81,8 +83,8 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
     }
 }
 
-/// Adds one check interval to the broker's time without heartbeats, and returns the total. After each half of the timeout, the broker
-/// is probed.
+/// Adds one check interval to the time since the broker's last heartbeat, and returns the total. Probes the broker each time another half
+/// of `timeout` has elapsed.
 fn advance(server: &Arc<SharedServer>, broker: &BrokerRegistration, timeout: Duration) -> Duration {
     let silence = server.heartbeat_ages.advance(broker.id, CHECK_INTERVAL);
     let halves = |time: Duration| (2 * time.as_millis()).checked_div(timeout.as_millis());
@@ -92,7 +94,7 @@ fn advance(server: &Arc<SharedServer>, broker: &BrokerRegistration, timeout: Dur
     silence
 }
 
-/// The unfenced brokers of other nodes that have a timeout, with that timeout.
+/// Returns the unfenced brokers on other nodes that registered a failover timeout, each with that timeout.
 fn watched<'a>(
     server: &'a SharedServer,
     image: &'a Image,

@@ -149,15 +149,16 @@ impl Error {
         self
     }
 
-    /// Sets the failed metadata wait `last` as the cause of a send timeout. Flags the partition as missing if the final attempt returned
-    /// UNKNOWN_TOPIC_OR_PARTITION.
+    /// Attaches `last`, the error from waiting for topic metadata, as the cause of this send timeout. Marks the partition as missing if
+    /// the final metadata attempt returned UNKNOWN_TOPIC_OR_PARTITION.
     pub(crate) fn waiting_for_partition(mut self, last: &Error) -> Error {
         self.is_missing_partition =
             last.cause.as_ref().is_some_and(|cause| cause.is(ErrorCode::UnknownTopicOrPartition));
         self.caused_by(last)
     }
 
-    /// Whether a send timed out because the brokers reported the record's topic without its partition. It is false in an outage.
+    /// Whether a send timed out because the metadata shows that the topic exists but the record's partition does not. False for a timeout
+    /// caused by an outage.
     #[must_use]
     pub fn is_missing_partition(&self) -> bool {
         self.is_missing_partition

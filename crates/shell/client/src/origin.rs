@@ -8,7 +8,7 @@ use headwater_base::Uuid;
 /// The longest value of a topic setting.
 const MAX_SETTING_LENGTH: usize = i16::MAX as usize;
 
-/// The origins of a topic that `headwater restore` or `headwater mirror --exact` has filled. The nearest origin is the first.
+/// The chain of topics from which `headwater restore` or `headwater mirror --exact` copied a topic, starting with its direct source.
 ///
 /// Serialized as `TOPIC_ID:END,END,…` for each topic that this one was copied from, with one end offset per partition and `;` between
 /// topics. A copy that has not been promoted has no end offsets.

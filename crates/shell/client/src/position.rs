@@ -46,7 +46,7 @@ pub struct Discontinuity {
     pub resume_at: LogPosition,
 }
 
-/// The result of comparing a position with its partition.
+/// The result of checking whether a consumer's position is still valid in the partition's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PositionCheck {
     /// Reading can continue at this position, which has the topic's current id.

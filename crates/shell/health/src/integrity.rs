@@ -1,5 +1,5 @@
-//! Damaged ranges and truncated committed records, as the brokers report them. A damaged replica stays in the ISR, so the metadata
-//! does not show it. Apache Kafka and releases up to 0.1.2 report nothing.
+//! Collects the brokers' reports of damaged offset ranges and of committed records that were truncated. The cluster metadata does not
+//! show damage, because a damaged replica stays in the ISR. Apache Kafka and Headwater releases up to 0.1.2 send no such reports.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,12 +12,13 @@ use headwater_client::{Admin, Error, ErrorCode, PartitionIndex, Result, Target, 
 
 use crate::View;
 
-/// The integrity reports of some brokers.
+/// The log integrity information collected from brokers: damaged offset ranges, truncations of committed records, and log end offsets.
 #[derive(Clone, Debug, Default)]
 pub struct IntegrityReport {
     /// The damaged ranges of each partition, with the broker that cannot serve them.
     pub damaged: BTreeMap<TopicPartition, Vec<(i32, Range<i64>)>>,
-    /// Replicas that have truncated committed records, with the bytes that they set aside.
+    /// The replicas that have truncated committed records, each as its partition, its broker id and the number of truncated bytes saved
+    /// in separate files.
     pub truncated: Vec<(TopicPartition, i32, u64)>,
     /// The log end offsets of the replicas of the requested partitions.
     pub log_ends: BTreeMap<(TopicPartition, i32), i64>,
@@ -37,7 +38,7 @@ impl fmt::Display for PartitionRange {
 }
 
 impl IntegrityReport {
-    /// Requests the reports of these brokers, with the log end offsets of `partitions`. It needs DESCRIBE on the cluster.
+    /// Fetches the log integrity reports of `brokers`, including the log end offsets of `partitions`. Requires DESCRIBE on the cluster.
     pub async fn of(admin: &Admin, brokers: &[i32], partitions: &[TopicPartition]) -> Result<Self> {
         let mut requested = partitions.to_vec();
         requested.push(TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) });
@@ -80,12 +81,12 @@ impl IntegrityReport {
         all.filter(|(id, _)| *id == broker).map(|(_, offsets)| offsets.clone()).collect()
     }
 
-    /// The ranges that no in-sync replica can serve, so that they are neither repaired nor copied to a new replica.
+    /// Returns the offset ranges that are damaged on every in-sync replica. They can be neither repaired nor copied to a new replica.
     pub fn unreadable(&self, view: &View) -> Vec<PartitionRange> {
         self.damaged_on_all(view, |_| true)
     }
 
-    /// The ranges that only this broker's replicas can serve, while all other in-sync replicas are damaged there.
+    /// Returns the offset ranges that only `broker` can serve, because they are damaged on all other in-sync replicas.
     pub fn readable_only_on(&self, view: &View, broker: i32) -> Vec<PartitionRange> {
         let unreadable = self.unreadable(view);
         let mut ranges = self.damaged_on_all(view, |id| id != broker);

@@ -5,7 +5,7 @@ use headwater_client::admin::PartitionDescription;
 use crate::view::View;
 use crate::words::listed;
 
-/// Why a partition has no leader, the worst first.
+/// Why a partition has no leader. The variants are ordered from most to least severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LeaderlessCause {
     /// No replica is known to have all committed records.

@@ -1,6 +1,6 @@
-//! A cluster's health as a client sees it, for `headwater status`, `headwater cluster` and the console: its nodes and partitions
-//! ([`View`]), what such a view lacks ([`unknown`]), why a partition has no leader, when a log directory needs attention,
-//! which replicas are damaged, the state of tiered replicas, and the text of a node's metrics.
+//! Assesses a cluster's health from the client side, for `headwater status`, `headwater cluster` and the console. It covers nodes and
+//! partitions ([`View`]), information that could not be obtained ([`unknown`]), the causes of leaderless partitions, log directory
+//! problems, damaged and tiered replicas, and a node's metrics text.
 //!
 //! This crate neither displays its findings nor fetches the metrics; its callers do.
 

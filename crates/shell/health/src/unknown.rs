@@ -22,7 +22,8 @@ pub const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 const STALE_FETCH_MS: i64 = 2_000;
 const LACKS_CLUSTER_DESCRIBE: &str = "the user lacks DESCRIBE on the cluster";
 
-/// A part of the cluster whose state is not known. Its text is a clause without a capital or a full stop.
+/// A part of the cluster whose state could not be determined. It is displayed as a sentence fragment, without an initial capital or a
+/// final period.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Unknown {
@@ -78,7 +79,8 @@ impl Unknown {
         })
     }
 
-    /// Builds one finding for unresponsive nodes and one for hidden topics, where there are any.
+    /// Lists the reasons why the cluster's health is partly unknown: nodes that do not respond, and topics that the user may not
+    /// describe. A reason whose list is empty is omitted.
     pub fn list(silent_nodes: Vec<i32>, hidden_topics: Vec<String>) -> Vec<Self> {
         let silent = (!silent_nodes.is_empty()).then_some(Self::SilentNodes(silent_nodes));
         let hidden = (!hidden_topics.is_empty()).then_some(Self::HiddenTopics(hidden_topics));

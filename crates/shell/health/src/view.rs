@@ -8,7 +8,8 @@ use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_client::{Admin, ErrorKind, PartitionIndex, Result, Target, TopicPartition, Uuid};
 
-/// A controller that has not fetched for this long is down: more than twice `controller.quorum.fetch.timeout.ms`.
+/// The time without a Fetch from a controller after which it is reported as down. It is more than twice the default
+/// `controller.quorum.fetch.timeout.ms`.
 const SILENCE_MS: i64 = 5_000;
 
 /// A broker or controller node of the cluster.
@@ -190,7 +191,7 @@ impl View {
     }
 }
 
-/// Converts the host and port fields of a response.
+/// Builds an address from the host and port fields of a Kafka response.
 pub fn address(host: &str, port: i32) -> HostPort {
     HostPort { host: host.to_owned(), port: u16::try_from(port).unwrap_or(0) }
 }

@@ -23,7 +23,7 @@ pub enum LinkErrorKind {
     Closed,
 }
 
-/// A failure of a link.
+/// An error on a connection to another node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct LinkError {

@@ -1,4 +1,4 @@
-//! Connections that this process opens: of a client to a broker, of a replica to its leader, of a controller to another.
+//! Outgoing Kafka protocol connections: from a client to a broker, from a follower to its leader, and between controllers.
 //!
 //! ```text
 //! Link::send ─encode→ outbox ─task→ Transport ─→ broker ─→ Transport ─Frames→ ConnectionMachine ─→ the request's receiver

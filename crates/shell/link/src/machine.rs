@@ -43,7 +43,8 @@ impl<R: Request> DynRequest for R {
 
 /// The maximum number of in-flight requests on one connection.
 pub const MAX_IN_FLIGHT: usize = 1024;
-/// An encoded request frame. Its external buffers stay with the sender; each gap gives the position and the token of one.
+/// An encoded request frame without its record batches, which the sender keeps in separate buffers. Each entry of `gaps` identifies one
+/// such buffer and the position at which to insert it.
 #[derive(Debug)]
 pub struct Outgoing {
     /// The encoded request frame, excluding the record batches that are sent from separate buffers.
@@ -120,7 +121,8 @@ impl ConnectionMachine {
         }
     }
 
-    /// Makes authentication follow version negotiation. `random` must be fresh for each call.
+    /// Configures the connection to perform SASL authentication right after API version negotiation. `random` must be new random bytes
+    /// for each call.
     pub fn log_in_first(&mut self, credentials: Credentials, random: [u8; 16]) {
         self.credentials = Some((credentials, random));
     }

@@ -35,7 +35,8 @@ fn config() -> LinkConfig {
 /// The API, version and correlation id of each request that the server received.
 type ReceivedRequests = Rc<RefCell<Vec<(ApiKey, i16, i32)>>>;
 
-/// Responds to ApiVersions and to the first `answered` heartbeats of each connection, with the correlation id as the error code.
+/// Starts a mock server that responds to ApiVersions and to the first `answered` heartbeats of each connection. It echoes a heartbeat's
+/// correlation id as the error code.
 fn server(sim: &Sim, answered: usize) -> (Node, ReceivedRequests) {
     let (node, seen) = (sim.add_node("server", 1), ReceivedRequests::default());
     let (address, all) = (sim.address(node, PORT), Rc::clone(&seen));

@@ -27,7 +27,7 @@ pub trait Encrypted {
     fn try_read(&mut self, buffer: &mut [u8]) -> io::Result<usize>;
     /// Writes a prefix of `bytes`. After `WouldBlock`, the next call must start with the same bytes, which may already be encrypted.
     fn try_write(&mut self, bytes: &[u8]) -> io::Result<usize>;
-    /// Resumes a blocked write. Returns its length in bytes, or 0 if there is none.
+    /// Resumes a blocked write and returns that write's length in bytes; 0 if no write is pending.
     fn try_finish(&mut self) -> io::Result<usize>;
     /// Polls for read readiness.
     fn poll_readable(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>>;

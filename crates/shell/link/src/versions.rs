@@ -38,8 +38,8 @@ impl Versions {
         self.ranges.iter().map(|(key, range)| (*key, *range))
     }
 
-    /// The highest version that both sides know, within `lowest..=highest`. If `highest` is above all known versions, the
-    /// limit is the last version of the request in [`headwater_protocol::messages`].
+    /// Chooses the highest version of an API that both this client and the node support, within `lowest..=highest`. If `highest` is above
+    /// all known versions, the limit is the request's latest version in [`headwater_protocol::messages`].
     ///
     /// # Errors
     /// If there is no common version.

@@ -30,7 +30,8 @@ pub fn boxed(bounds: proc_macro::TokenStream, item: proc_macro::TokenStream) -> 
     expanded.unwrap_or_else(Error::into_compile_error).into()
 }
 
-/// Emits three functions: `NAME` awaits `NAME_boxed`, which boxes the future of `NAME_body`.
+/// Expands an async function `NAME` into three: `NAME_body` has the original body, `NAME_boxed` boxes its future, and `NAME` awaits that
+/// boxed future.
 fn expand(bounds: &TokenStream, function: ItemFn) -> syn::Result<TokenStream> {
     let ItemFn { attrs, vis, sig, block, .. } = function;
     if sig.asyncness.is_none() || !sig.generics.params.is_empty() {

@@ -26,7 +26,7 @@ impl Failure {
     }
 }
 
-/// The text of a file.
+/// Reads a file as text, removing a byte order mark and surrounding whitespace.
 pub(crate) fn read(runtime: &Runtime, path: &str) -> Result<String, Failure> {
     let bytes = runtime.read_file(Path::new(path), MAX_BYTES as u64);
     bytes.map(|bytes| text(&bytes)).map_err(|error| Failure::permanent(&path, error))

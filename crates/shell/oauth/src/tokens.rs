@@ -131,7 +131,8 @@ async fn ask(
     Ok((token.to_owned(), life_ms))
 }
 
-/// The time until a token is refreshed. The minimum period and the buffer apply only if both fit in its lifetime.
+/// Computes the delay until a token is refreshed, as a randomized fraction of its lifetime. The configured minimum delay and the margin
+/// before expiry are enforced only if their sum fits in the lifetime.
 fn used_for_ms(refresh: Refresh, life_ms: u64, random: u64) -> u64 {
     let part = refresh.window_factor + refresh.window_jitter * (random as f64 / u64::MAX as f64);
     let used_ms = (life_ms as f64 * part.min(1.0)) as u64;

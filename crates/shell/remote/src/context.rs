@@ -21,10 +21,10 @@ const COPY_THREADS: usize = 2;
 const READ_THREADS: usize = 4;
 const THREAD_QUEUE: usize = 1024;
 const CONCURRENT_CONFIRMATIONS: u64 = 8;
-/// The key of an object that is only ever read, and need not exist.
+/// The object key that is read to check that the object store responds. The object is never written and need not exist.
 const PROBE_KEY: &str = "headwater-probe";
 
-/// Totals since the broker started.
+/// Tiered storage counters, accumulated since the broker started.
 #[derive(Default)]
 pub struct Counters {
     /// Attempts to copy a segment.
@@ -52,7 +52,7 @@ pub(crate) struct Context {
     pub(crate) read_threads: IoPool,
     /// Limits the concurrent uploads and deletions, and so the memory of the uploads' buffers.
     pub(crate) transfers: Permits,
-    /// Limits the concurrent checks that a copy exists.
+    /// Limits the number of concurrent object store requests that confirm that an uploaded segment exists.
     pub(crate) confirmations: Permits,
     pub(crate) copy_throttle: Throttle,
     pub(crate) counters: Counters,
@@ -101,7 +101,8 @@ impl Context {
         response.map_err(|cause| RemoteError::Store { key: key.to_owned(), cause })
     }
 
-    /// Reads from the store unless it has responded before, so that a wrong bucket or wrong credentials show before the first copy.
+    /// Sends a test read to the object store unless it has already responded once, so that a wrong bucket or wrong credentials are
+    /// reported before the first segment upload.
     pub(crate) async fn check_store(&self) -> Result<(), RemoteError> {
         if self.has_responded.load(Ordering::Relaxed) {
             return Ok(());

@@ -24,7 +24,8 @@ pub trait LeaderLog {
     /// Requests the offset range that the leader has only in remote storage: from its log start offset to its local log start offset.
     fn remote_only(&mut self) -> LocalBoxFuture<'_, Result<Range<Offset>, String>>;
 
-    /// The response to OffsetForLeaderEpoch.
+    /// Asks the leader for the end offset of `epoch` with an OffsetForLeaderEpoch request, and returns the epoch and offset from the
+    /// response.
     fn end_of_epoch(
         &mut self,
         epoch: LeaderEpoch,
@@ -55,7 +56,7 @@ pub(crate) async fn find_prefix(
         }
         match download_prefix(context, segment, remote_only.start).await {
             Ok(prefix) => {
-                // The follower may omit the leader's local records only if all of them are in remote storage.
+                // The follower may skip records that the leader still has on local disk only if all of them are also in remote storage.
                 let remote = RemoteLog::new(&segments, &prefix.offsets, prefix.epochs.entries());
                 if remote.covered_end(remote_only.end) >= prefix.offsets.end {
                     return Ok(prefix);

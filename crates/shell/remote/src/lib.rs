@@ -1,4 +1,4 @@
-//! Tiered storage on a broker (`RemoteLogManager`): the I/O for the rules of `core/tier`.
+//! Tiered storage on a broker (`RemoteLogManager`). This crate performs the I/O; the decision logic is in `core/tier`.
 //!
 //! ```text
 //! copy    COPY_SEGMENT_STARTED committed → log, indexes, manifest → read back → COPY_SEGMENT_FINISHED committed
@@ -98,8 +98,8 @@ impl RemoteLogManager {
         &self.context.counters
     }
 
-    /// Reads a consumer's records from either tier, without waiting for the store. If the result
-    /// [is downloading](PartitionRead::is_downloading), `park` is woken afterwards.
+    /// Reads records for a consumer from the local log or from remote storage, without waiting for a download. If the result [is
+    /// downloading](PartitionRead::is_downloading), the delayed fetch `park` is woken when the download ends.
     ///
     /// # Errors
     /// As [`Partition::read_in`].

@@ -20,7 +20,8 @@ pub trait MetadataTopic: Send + Sync {
     /// Returns the id and partition count of the remote log metadata topic, creating the topic if it does not exist.
     fn locate(&self) -> LocalBoxFuture<'_, Result<(Uuid, usize), ErrorCode>>;
 
-    /// The offsets of a partition's committed records from `from` on. The range ends below `from` if the log was truncated.
+    /// Returns the offset range from `from` to the end of a partition's committed records. Its end is below `from` if the log was
+    /// truncated.
     fn offsets_from(
         &self,
         partition: TopicIdPartition,
@@ -53,7 +54,8 @@ struct Shard {
 struct Replayed {
     catalog: Catalog,
     next_offset: Offset,
-    /// When the last completed read started, and its outcome. Tasks that waited for their turn share it.
+    /// The start time and result of the last completed read of the remote log metadata. Tasks that were waiting to read reuse this
+    /// result.
     last_read: Option<(Tick, Result<(), ReadFailure>)>,
 }
 
@@ -80,14 +82,15 @@ impl Metadata {
         Ok(TopicIdPartition { topic_id, partition: metadata_partition(partition, count) })
     }
 
-    /// Commits a record about a tiered partition. After an error, the record may be committed later.
+    /// Appends a partition's record to the remote log metadata topic and waits until it is committed. The record may still be committed
+    /// after an error is returned.
     pub(crate) async fn append(&self, partition: TopicIdPartition, value: &[u8]) -> Result<(), RemoteError> {
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.append(self.runtime.wall_clock_ms(), None, Some(value), &[]);
         self.topic.append(self.shard_of(partition).await?, batch.build()).await.map_err(RemoteError::Metadata)
     }
 
-    /// A partition's segments, including all records that were committed at least `max_age` ago.
+    /// Returns a partition's remote segments. The result may miss metadata changes that were committed within the last `max_age`.
     pub(crate) async fn segments(
         &self,
         partition: TopicIdPartition,
@@ -108,7 +111,8 @@ impl Metadata {
         Ok(partitions.filter(|it| it.iter().next().is_some()).cloned().collect())
     }
 
-    /// Reads a partition of the metadata topic to its end. The catalog does not change while the returned permit is held.
+    /// Reads a partition of the remote log metadata topic to its end. The in-memory segment metadata does not change while the returned
+    /// permit is held.
     async fn caught_up(
         &self,
         id: TopicIdPartition,

@@ -13,7 +13,8 @@ use headwater_tier::{PartitionSegments, RemoteLog, earlier_epochs};
 use crate::context::Context;
 use crate::error::RemoteError;
 
-/// How long the metadata topic may be unavailable before that is a problem. Shorter outages are part of every start and failover.
+/// How long the remote log metadata topic may be unavailable before a problem is reported. Shorter outages are normal during startup and
+/// failover.
 const METADATA_GRACE: Duration = Duration::from_secs(15);
 
 /// The tiered storage operations whose failures are tracked separately: retention, copying, deletion and reads.
@@ -79,13 +80,14 @@ struct State {
     status: ReplicaStatus,
     /// Since when each [`Activity`] has been failing.
     failing_since: [Option<Tick>; 4],
-    /// The offset of the last failed read. The problem ends when that offset is read or deleted.
+    /// The offset at which a read from remote storage last failed. The failure is reported until that offset is read successfully or
+    /// deleted.
     unreadable: Option<Offset>,
 }
 
 pub(crate) struct Replica {
     pub(crate) partition: Arc<Partition>,
-    /// Starts the next retention check early.
+    /// Notified to start the next retention check early.
     pub(crate) retention_due: Notify,
     /// Starts the next round of copies and deletions early.
     pub(crate) transfer_due: Notify,
@@ -153,7 +155,7 @@ impl Replica {
         lock(&self.state).status.uncopied = uncopied;
     }
 
-    /// Records the outcome of an attempt for [`Replica::status`], and logs a failure.
+    /// Records whether a tiered storage `activity` of this replica succeeded, for [`Replica::status`], and logs a failure.
     pub(crate) fn report(&self, context: &Context, activity: Activity, error: Option<Arc<RemoteError>>) {
         let (mut state, now) = (lock(&self.state), context.runtime.now());
         state.status.problems.retain(|(known, _)| *known != activity);
@@ -176,7 +178,7 @@ impl Replica {
         lock(&self.state).unreadable
     }
 
-    /// Records the offset and the cause of a failed read, or clears them.
+    /// Stores the offset and error of a failed remote read in the replica's status. Passing `None` clears them.
     pub(crate) fn report_read(&self, context: &Context, failure: Option<(Offset, Arc<RemoteError>)>) {
         let (offset, error) = failure.unzip();
         lock(&self.state).unreadable = offset;

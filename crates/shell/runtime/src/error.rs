@@ -3,7 +3,7 @@
 use std::fmt::{Debug, Display};
 use std::io;
 
-/// The operation, object and cause of an I/O failure; the source of an [`io::Error`] of the same kind.
+/// Adds the failed operation and its target to an I/O error. It is wrapped in an [`io::Error`] of the same kind as the original.
 #[derive(Debug, thiserror::Error)]
 #[error("{operation} {object}: {source}")]
 struct Context {

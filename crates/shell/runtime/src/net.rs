@@ -256,7 +256,8 @@ impl Stream {
         }
     }
 
-    /// Ends the writing direction: the peer reads what was written and then the end. Dropping the stream closes both.
+    /// Shuts down the write side of the connection. The peer reads the data already written, then EOF. Dropping the stream closes both
+    /// sides.
     pub fn shutdown(&self) -> io::Result<()> {
         match &self.inner {
             StreamInner::Real(stream) => stream.shutdown(),

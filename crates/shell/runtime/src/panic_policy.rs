@@ -29,8 +29,8 @@ pub fn install_panic_policy() {
     }));
 }
 
-/// Runs `work`; a panic in it is still printed but comes back as an error. `work` must not have changed anything that
-/// outlives it when it panics.
+/// Runs `work` and catches any panic, which is printed and returned as an error instead of aborting the process. If `work` panics, it
+/// must not have modified any state that outlives it.
 ///
 /// # Errors
 /// [`Panicked`] with the panic's message.

@@ -77,7 +77,7 @@ impl Runtime {
         }
     }
 
-    /// Fills `bytes` with randomness fit for secrets (real), or from the seed (simulated).
+    /// Fills `bytes` with cryptographically secure random bytes. In a simulation, they are derived from the seed instead.
     pub fn random_bytes(&self, bytes: &mut [u8]) {
         match &self.ground {
             Backend::Real(_) => real::executor::random_bytes(bytes),
@@ -223,7 +223,7 @@ impl Runtime {
         .map(|inner| Listener { inner })
     }
 
-    /// Connects to `address`. `TCP_NODELAY` is on. Put a timeout around it.
+    /// Connects to `address`, with `TCP_NODELAY` enabled. There is no built-in timeout, so the caller must apply one.
     ///
     /// # Errors
     /// Any OS error, with the address.
@@ -302,7 +302,7 @@ impl Runtime {
         }
     }
 
-    /// The space of the file system that holds `root`. Simulated: always 1 TiB.
+    /// Returns the total and usable space of the file system that holds `root`. In a simulation, both are always 1 TiB.
     ///
     /// # Errors
     /// Any OS error.
@@ -352,8 +352,8 @@ impl Runtime {
         Ok(DirLock { _inner: inner })
     }
 
-    /// Whether all of a file's range is in the page cache, so that reading it does not wait for the disk. Costs a few
-    /// microseconds per MiB. Simulated: as [`simulated::SimConfig::cold_read_one_in`] says.
+    /// Whether all of a file's range is in the page cache, so that reading it does not wait for the disk. Costs a few microseconds per
+    /// MiB. In a simulation the result is random; see [`simulated::SimConfig::cold_read_one_in`].
     pub fn is_cached(&self, file: &dyn DiskFile, offset: u64, len: u64) -> bool {
         match file.as_any().downcast_ref::<real::disk::RealFile>() {
             Some(file) => os::calls().is_cached(file.file_ref(), offset, len),

@@ -50,7 +50,7 @@ pub fn note(disk: &dyn Disk, current: Option<&str>) {
 
 /// Deletes the stored boot ID, so that the next startup trusts no unsynced data.
 pub fn forget(disk: &dyn Disk) {
-    // Ignore a failure to delete the boot ID file: a disk in that state will not let the log directory open again.
+    // Ignore a failure to delete the boot ID file: on a disk that fails this way, the log directory cannot be reopened anyway.
     let _ = disk.remove_file(FILE);
 }
 
@@ -135,7 +135,8 @@ mod tests {
                 times: 1,
                 error: io::ErrorKind::Other,
             };
-            // Let the syncs before the targeted directory's succeed. The order is: files, partition directory, parent directory.
+            // Fail only the sync of the directory under test. The log syncs its files, then the partition directory, then the parent
+            // directory.
             let after = u64::from(failing.is_empty()) + 1;
             disk.inject(Fault { after, ..sync("") });
             append_and_sync(&mut log, &disk).expect_err("the fault hits");

@@ -32,8 +32,8 @@ pub trait CheckpointedLog: Send + Sync {
     fn name(&self) -> &TopicPartition;
     /// The log's current offsets; `None` if the partition is offline.
     fn standing(&self) -> Option<Stopped>;
-    /// Whether the log is still in the directory of these checkpoints. If it was moved after the caller listed it, an entry written
-    /// here would never be removed.
+    /// Whether this log is still in the log directory that `checkpoints` belongs to. If the log has moved since the caller listed it, a
+    /// checkpoint entry in the old directory would never be removed.
     fn is_in(&self, checkpoints: &Checkpoints) -> bool;
 }
 
@@ -234,7 +234,8 @@ impl Checkpoints {
         if is_known { self.keep(disk, |name| !gone.contains(name)) } else { Ok(()) }
     }
 
-    /// Removes the checkpoint entries of unknown partitions, which a kill during a deletion can leave.
+    /// Removes the checkpoint entries of unknown partitions. Such entries can remain if the broker is killed while it deletes a
+    /// partition.
     ///
     /// # Errors
     /// I/O errors.

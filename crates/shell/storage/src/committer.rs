@@ -27,7 +27,7 @@ pub const LAZY_DELAY: Duration = Duration::from_millis(10);
 /// How many bytes may stay unsynced in a log directory if no request waits for them.
 pub const LAZY_BYTES: u64 = 8 * 1024 * 1024;
 
-/// A log whose appends a committer makes durable.
+/// A log whose appends are synced to disk by a `Committer`, the scheduler of a log directory's fsyncs.
 pub trait SyncedLog: Send + Sync {
     /// Syncs all appends so far and wakes their waiters. Runs on an I/O thread, and must wrap the disk wait in [`Committer::timed`].
     /// Appends that arrive meanwhile are passed to [`Committer::appended`] again.
@@ -131,7 +131,7 @@ impl Committer {
         outcome
     }
 
-    /// The numbers of partitions that are queued for a sync, and that wait for a lazy sync.
+    /// Returns two counts: the partitions queued for a sync now, and those whose sync is deferred because no request waits for it.
     #[must_use]
     pub fn waiting(&self) -> (usize, usize) {
         let queues = self.queues();
@@ -225,7 +225,8 @@ impl Committer {
         }
     }
 
-    /// Queues lazy logs for a sync after [`LAZY_DELAY`]. Runs for the node's lifetime, and sleeps while all logs are synced.
+    /// Queues an fsync, after [`LAZY_DELAY`], for logs that have unsynced appends on which no request is waiting. Runs for the node's
+    /// lifetime, and sleeps while all logs are synced.
     pub async fn run_lazy_timer(self: Arc<Self>, runtime: Runtime) {
         loop {
             self.lazy_began.notified().await;

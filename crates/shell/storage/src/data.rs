@@ -27,7 +27,8 @@ use crate::log_directory::{LogDirectory, Threads};
 use crate::machine::syncs;
 use crate::own_logs;
 
-/// Threads per log directory for syncs and slow appends; more than syncs alone can occupy.
+/// The number of threads per log directory for syncs and slow appends. It exceeds the limit on concurrent syncs, so that syncs cannot
+/// occupy all threads.
 const IO_THREADS: usize = syncs::MOST + 4;
 /// Minimum and maximum threads per log directory for long jobs. `num.recovery.threads.per.data.dir` selects within this range.
 const BACKGROUND_THREADS: std::ops::RangeInclusive<usize> = 4..=64;
@@ -244,7 +245,8 @@ impl DataDirectories {
         self.directories.iter().filter(|directory| !directory.clean).map(|directory| &directory.shared)
     }
 
-    /// The previous broker epoch, if all directories were shut down cleanly in it, so that no records are lost (KIP-966).
+    /// Returns the broker epoch of the previous run if all log directories were shut down cleanly in that epoch, which shows that no
+    /// records were lost (KIP-966).
     #[must_use]
     pub fn previous_broker_epoch(&self) -> Option<i64> {
         let epoch = self.directories.first()?.broker_epoch?;
@@ -252,7 +254,7 @@ impl DataDirectories {
         (self.unreadable.is_empty() && self.directories.iter().all(agrees)).then_some(epoch)
     }
 
-    /// The directories for partitions, each with the broker epoch in its clean shutdown marker.
+    /// Returns the log directories that hold partitions, each with the broker epoch from its clean shutdown file, if any.
     pub(crate) fn with_clean_epochs(&self) -> impl Iterator<Item = (&Arc<LogDirectory>, Option<i64>)> {
         self.directories.iter().map(|directory| (&directory.shared, directory.broker_epoch))
     }
@@ -312,8 +314,8 @@ impl DataDirectories {
         let mut holders = self.directories.iter().filter(|it| it.holds(partition));
         let holder = holders.clone().find(is_assigned).or_else(|| holders.next());
         let has_folder = holder.is_some_and(|it| it.claim(partition));
-        // Also look for a directory in which the log failed to open earlier: `holds` no longer finds it, and the replica's assignment may
-        // have changed to `LOST`.
+        // Also look for a log directory in which this log failed to open earlier. That directory no longer lists the partition, and the
+        // replica's directory assignment may have changed to `LOST`.
         let found = holder
             .or_else(|| self.directories.iter().find(|it| it.shared.has_unopened(partition)))
             .or_else(|| self.directories.iter().find(is_assigned));
@@ -431,11 +433,12 @@ impl Directory {
     /// Marks the directory as in use, so that a kill from now on counts as an unclean shutdown.
     fn begin(&self) -> Result<(), LogError> {
         let disk = &*self.shared.disk;
-        // Write the marker that only Headwater has written after the recovery points. That also holds for Apache Kafka's logs after a
-        // clean shutdown, which leaves no data after them.
+        // Write the marker file which states that no data after the recovery points was written by Apache Kafka. That is also true after
+        // Kafka shut down cleanly, because there is then no data after the recovery points.
         if self.own || self.clean {
             match own_logs::mark(disk) {
-                // Ignore a transient error such as a full disk: the first checkpoint with enough space writes the `own_logs` marker.
+                // Ignore a transient error, such as a full disk, when writing the `own_logs` marker file. The next checkpoint that has
+                // enough space writes it.
                 Err(error) if error.is_passing() => {}
                 outcome => outcome?,
             }

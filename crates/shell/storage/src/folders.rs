@@ -11,15 +11,15 @@ use crate::data::RecoveryHints;
 use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
 
-/// 128 random bits for a directory's name.
+/// Generates 128 random bits that make a directory name unique.
 #[must_use]
 pub fn unique(runtime: &Runtime) -> u128 {
     (u128::from(runtime.random_u64()) << 64) | u128::from(runtime.random_u64())
 }
 
-/// Runs crash recovery on a log that the node will not serve, before its directory is renamed out of use. This is needed because the log
-/// directory later gets a clean shutdown marker, which a broker trusts if an operator renames the directory back or starts Apache Kafka
-/// on it.
+/// Runs crash recovery on a log that the node will not serve, before its partition directory is renamed and set aside. The log directory
+/// later gets a clean shutdown marker, so recovery would be skipped if an operator renamed the partition directory back or started Apache
+/// Kafka on it.
 pub fn put_in_order(directory: &LogDirectory, name: &TopicPartition, known: &RecoveryHints, now_ms: i64) {
     if known.clean {
         return;
@@ -64,8 +64,9 @@ pub fn rename(directory: &LogDirectory, folder: &str, partition: &Partition, uni
 /// The operation name in the error messages of [`rename`] and [`settle_names`].
 const RENAMING: &str = "renaming the directory of a deleted partition";
 
-/// Syncs renamed partition directories; a failure takes the log directory offline. Also returns false if the sync could not be
-/// attempted: the files must then stay until the next startup, because a power loss could restore the old names.
+/// Syncs the log directory so that renames of partition directories are durable, and returns whether that succeeded. A failed sync takes
+/// the log directory offline. If file descriptors ran out instead, the renamed files must be kept until the next startup, because a power
+/// loss could restore the old names.
 pub fn settle_names(directory: &LogDirectory) -> bool {
     let synced = directory.disk.sync_dir("").map_err(|source| LogError::Io { path: String::new(), source });
     if let Err(error) = &synced {

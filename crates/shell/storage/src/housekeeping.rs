@@ -12,16 +12,17 @@ use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, Retired};
 use crate::{Storage, own_logs};
 
-/// Pause between rounds of closing files. Active logs keep reopening theirs, so closing them repeatedly wastes time.
+/// The pause between rounds of closing open log files. Active logs reopen their files, so closing them more often would waste time.
 const FILES_REST: Duration = Duration::from_millis(100);
 /// The minimum interval between adding new partitions to the high watermark checkpoint, because each round rewrites the whole file.
 const LIST_REST: Duration = Duration::from_millis(100);
-/// Time between two checks of a full directory.
+/// How often a log directory whose disk is full is checked for free space.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// An open file limit below this causes a warning at startup.
 const FEW_FILES: u64 = 10_000;
 
-/// Starts the timers for lazy and postponed syncs. They start before the other tasks, because startup itself waits for such syncs.
+/// Starts the timer tasks that run deferred fsyncs in each log directory. They start before the other background tasks, because broker
+/// startup itself waits for such syncs.
 #[must_use]
 pub fn spawn_lazy_syncs(storage: &Storage) -> Vec<TaskHandle<()>> {
     let runtime = &storage.runtime;
@@ -59,7 +60,8 @@ pub(crate) fn spawn(storage: &Arc<Storage>, config: &NodeConfig) -> Vec<TaskHand
     tasks
 }
 
-/// While a directory is full, checks whether it has space again. Its replicas may have left their ISRs, so no append would notice.
+/// Periodically checks whether a full log directory has free space again. Appends cannot be relied on to detect that, because the
+/// directory's replicas may have left their ISRs.
 async fn watch_space(runtime: Runtime, directory: Arc<LogDirectory>) {
     loop {
         directory.filled().await;
@@ -111,7 +113,8 @@ pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
         }
     }
     let written = directory.checkpoints.write(&*directory.disk, &partitions).and_then(|()| {
-        // Write the `own_logs` marker only if all logs were opened, because a log that failed to open has no up-to-date recovery point.
+        // Write the marker file which records that all data after the recovery points is Headwater's, not Apache Kafka's. Skip it if a
+        // log failed to open, because that log has no up-to-date recovery point.
         if directory.unopened() == 0 { own_logs::mark(&*directory.disk) } else { Ok(()) }
     });
     if let Err(error) = written {
@@ -186,8 +189,8 @@ async fn flush_old(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
-/// Closes the files of idle logs to stay below half of the open file limit. Tens of thousands of logs may be written between two
-/// checkpoints.
+/// Closes the files of idle logs to stay below half of the open file limit. This cannot wait for the next checkpoint, because tens of
+/// thousands of logs may be written before then.
 async fn close_files(storage: Arc<Storage>) {
     let (_, most) = storage.runtime.open_files();
     if most < FEW_FILES {
@@ -207,8 +210,8 @@ async fn close_files(storage: Arc<Storage>) {
         if let Some(unlogged) = lines.admit(storage.runtime.now()) {
             tracing::info!(open, left, most, unlogged, "closed the files of idle logs");
         }
-        // Pause only if most logs are active, because another round would close no files. Otherwise do not wait: a client that reads
-        // partitions one after another opens hundreds of files in 100 ms.
+        // Sleep only if over half of the allowed files are still open: their logs are active, so another pass would close none. Otherwise
+        // continue at once, because a client that reads partitions one after another opens hundreds of files in 100 ms.
         if left > most / 2 {
             storage.runtime.sleep(FILES_REST).await;
         }

@@ -26,7 +26,7 @@ const MAX_BYTES: u64 = 256;
 /// The retry delay after the incarnation mark file could not be written, for example on a full disk.
 const WRITE_AGAIN: Duration = Duration::from_secs(5);
 
-/// The contents of the incarnation mark file.
+/// The contents of the incarnation mark file: the incarnation id and previous broker epoch with which a broker process registers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct IncarnationMark {
     /// The incarnation id with which the process registers.
@@ -52,7 +52,8 @@ impl IncarnationMark {
             .map_err(|source| LogError::Io { path: FILE.to_owned(), source })
     }
 
-    /// Whether the directory has all records that the broker has acknowledged under the registration with this incarnation and epoch.
+    /// Whether this mark shows that its log directory has all records that the broker acknowledged while registered with the given
+    /// incarnation id and broker epoch.
     pub(crate) fn covers(self, incarnation: Uuid, epoch: i64) -> bool {
         self.incarnation == incarnation || self.previous_epoch == epoch
     }
@@ -74,7 +75,7 @@ fn remove(disk: &dyn Disk) -> io::Result<()> {
 enum Files {
     #[default]
     NotWritten,
-    /// The incarnation mark file may exist in only some log directories.
+    /// The file that records this process's incarnation id may have been written to only some log directories.
     PartlyWritten,
     Written,
 }
@@ -105,9 +106,9 @@ impl IncarnationMarks {
 }
 
 impl Storage {
-    /// Sets the contents of this process's incarnation marker files. If the previous process left everything on disk, they are written
-    /// immediately, so that a crash during registration does not make the broker ineligible for leadership. Otherwise [`maintain`] writes
-    /// them.
+    /// Sets the contents of the marker files that record this broker incarnation. If the previous incarnation left all acknowledged
+    /// records on disk, and no partition now acknowledges writes before syncing them, the files are written immediately. A crash during
+    /// registration then does not make the broker ineligible for leadership. Otherwise [`maintain`] writes them later.
     pub(crate) async fn begin_incarnation(self: &Arc<Self>, mark: IncarnationMark) {
         self.marks.content.get_or_init(|| mark);
         if mark.previous_epoch >= 0 && !self.marks.in_memory_mode() {
@@ -179,7 +180,8 @@ impl Storage {
     }
 }
 
-/// Syncs all logs and writes the incarnation mark files: after startup, and whenever the last partition has left memory mode.
+/// Syncs all logs, then records this process's incarnation id in the log directories. It does so after startup, and whenever the last
+/// partition stops acknowledging writes before they are synced (memory mode).
 pub(crate) async fn maintain(storage: Arc<Storage>) {
     loop {
         let mode_changes = storage.marks.mode_changes.load(Ordering::Acquire);

@@ -18,10 +18,10 @@ use crate::committer::Committer;
 use crate::room::DiskReserve;
 use headwater_runtime::LineLimit;
 
-/// If an append takes this much longer than its size explains, later appends run on the directory's I/O threads, so that other
-/// connections on the same core do not wait for the disk.
+/// The number of microseconds by which an append may exceed the time expected for its size. After a slower append, later appends run on
+/// the log directory's I/O threads, so that other connections on the same core do not wait for the disk.
 pub const SLOW_APPEND_MICROS: u32 = 1_000;
-/// Bytes that an append is expected to copy per microsecond on a busy machine.
+/// The expected throughput of a log append on a busy machine, in bytes per microsecond.
 const BYTES_A_MICRO: u64 = 250;
 
 /// The I/O and background thread pools of one log directory.
@@ -159,7 +159,8 @@ impl LogDirectory {
         self.unrecovered().len()
     }
 
-    /// If a message about a rejected request may be logged now, returns how many were suppressed since the last one.
+    /// Rate-limits log messages about rejected requests. Returns `None` if this message must be suppressed, otherwise the number of
+    /// messages suppressed since the last one.
     #[must_use]
     pub fn admit_line(&self) -> Option<u64> {
         self.refusals.admit(self.committer.now())
@@ -171,12 +172,12 @@ impl LogDirectory {
         self.failure.get().map(String::as_str)
     }
 
-    /// Takes the directory offline until a restart, which reads everything again. The kernel's view of the files cannot be trusted
+    /// Takes the log directory offline until the node restarts and reloads it, because the page cache cannot be trusted to match the disk
     /// after a failed sync.
     pub fn fail(&self, why: &str) {
         if self.failure.set(why.to_owned()).is_ok() {
-            // Delete the boot ID and the incarnation marker file, because data that the kernel considers written may now be lost even
-            // without a reboot.
+            // Delete the stored boot ID and the incarnation marker file, so that the next start treats unsynced data as possibly lost.
+            // After a disk failure that can happen even without a reboot.
             boot::forget(&*self.disk);
             crate::incarnation_mark::discard(&*self.disk);
             tracing::error!(dir = %self.path, %why, "log directory goes offline");
@@ -201,7 +202,8 @@ impl LogDirectory {
             boot::note(&*self.disk, current);
         }
         if self.failure().is_some() {
-            // Delete the boot ID again, because a concurrent `fail` may have tried to delete it before it was written.
+            // A failed log directory must not keep its boot ID file. Delete it here too, because a concurrent `fail` call may have tried
+            // to delete it just before it was written.
             boot::forget(&*self.disk);
         }
     }
@@ -213,7 +215,7 @@ impl LogDirectory {
         }
     }
 
-    /// Claims disk space for `bytes` of records. Returns false if that would use the reserve.
+    /// Claims disk space for `bytes` of records. Returns false if free space would fall below the log directory's reserved minimum.
     #[must_use]
     pub fn take_room(&self, bytes: u64) -> bool {
         let has_room = self.room.take(bytes, &*self.disk, &self.path);

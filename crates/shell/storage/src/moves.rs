@@ -295,7 +295,7 @@ pub fn resume(storage: &Arc<Storage>) {
     }
 }
 
-/// The topic ID in a future replica's `partition.metadata`. A copy without records has none.
+/// Reads the topic ID from a future replica's `partition.metadata`; `None` for a future replica that has no records yet.
 fn topic_of(directory: &LogDirectory, folder: &str) -> Option<Uuid> {
     let path = format!("{folder}/{}", names::PARTITION_METADATA);
     parse_partition_metadata(&read_whole(&*directory.disk, &path, MAX_TEXT).ok()??)

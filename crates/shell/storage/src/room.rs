@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
 use headwater_log::disk::{Disk, OpenMode, Space};
 
-/// The default disk reserve, capped at the file system's size divided by [`RESERVED_SHARE`].
+/// The default amount of free disk space that records may not use. It is capped at the file system's size divided by [`RESERVED_SHARE`].
 pub const RESERVE_BYTES: u64 = 64 << 20;
 /// The divisor of the file system's size that caps the default disk reserve; see [`RESERVE_BYTES`].
 pub const RESERVED_SHARE: u64 = 20;
@@ -38,7 +38,7 @@ pub struct DiskReserve {
 }
 
 impl DiskReserve {
-    /// Uses the configured reserve or, for `None`, a default based on the file system's size.
+    /// Creates the tracker that keeps `reserve` bytes of disk space free. With `None`, the amount depends on the file system's size.
     #[must_use]
     pub fn new(reserve: Option<u64>) -> Self {
         Self {
@@ -73,12 +73,12 @@ impl DiskReserve {
         self.refused_bytes.fetch_max(bytes.max(1), Ordering::Relaxed) == 0
     }
 
-    /// Whether a batch was refused and [`DiskReserve::recover`] has not succeeded since.
+    /// Whether the disk is considered full: a batch was rejected for lack of space, and [`DiskReserve::recover`] has not succeeded since.
     pub fn is_full(&self) -> bool {
         self.refused_bytes.load(Ordering::Relaxed) > 0
     }
 
-    /// Whether the free space outside the disk reserve is below the margin that a full disk must regain.
+    /// Whether the disk's free space, not counting the reserved space, is below the threshold at which a full disk accepts writes again.
     pub fn is_low(&self, disk: &dyn Disk) -> bool {
         !self.has_margin_after(0, disk)
     }

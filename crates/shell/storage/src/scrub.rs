@@ -81,7 +81,7 @@ impl Scrubber {
         self.directory.counters.scrub_passes.add_shared(1);
     }
 
-    /// Scrubs the closed segment at `from`, and returns the offset after it. `None` if there is none.
+    /// Verifies the checksums of the closed segment at offset `from`, and returns its end offset; `None` if there is no such segment.
     async fn segment(&self, partition: &Arc<Partition>, from: Offset) -> Option<Offset> {
         let (shared, threads) = (Arc::clone(partition), &self.directory.background);
         let planned = threads.run(move || shared.plan_scrub(from)).await;

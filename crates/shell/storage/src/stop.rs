@@ -15,7 +15,8 @@ use crate::{Storage, moves};
 
 /// Threads that close logs.
 const STOP_THREADS: usize = 16;
-/// How long a stopping leader waits for its followers. A frozen follower would stay in the ISR for much longer.
+/// How long a leader that is shutting down waits for its followers to catch up. The limit is needed because an unresponsive follower
+/// would stay in the ISR for much longer.
 const DRAIN_WAIT: Duration = Duration::from_secs(3);
 /// The polling interval while waiting for followers.
 const DRAIN_LOOK: Duration = Duration::from_millis(2);
@@ -42,9 +43,8 @@ impl Storage {
         }
     }
 
-    /// Closes all logs, many at the same time: a log that was written since its last checkpoint takes a handful of syncs, and
-    /// syncs that run together share a commit of the file system's journal. A log that cannot be closed takes its directory
-    /// offline, and no other.
+    /// Closes all logs, many of them concurrently. A log written since its last checkpoint needs several syncs, and concurrent syncs
+    /// share one commit of the file system's journal. If a log cannot be closed, only its own log directory goes offline.
     ///
     /// # Errors
     /// The thread pool cannot be created.

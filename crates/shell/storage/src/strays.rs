@@ -1,4 +1,4 @@
-//! Handles stray partition directories, which a kill has left and the metadata does not list, at startup.
+//! Handles stray partition directories at startup: directories that a killed broker left on disk and that the metadata does not list.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

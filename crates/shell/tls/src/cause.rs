@@ -22,7 +22,7 @@ pub(crate) fn server_message(error: &Error) -> String {
     format!("{advice} ({error})")
 }
 
-/// Why a peer's certificate is rejected. rustls prints most of these reasons as Rust's debug text.
+/// Explains in plain words why a peer's certificate was rejected. rustls's own messages for most of these errors are only `Debug` output.
 fn reason(error: &CertificateError) -> String {
     match error {
         CertificateError::UnknownIssuer => {

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use crate::der::{BIT_STRING, Element, INTEGER, OBJECT_IDENTIFIER, SEQUENCE, SET};
 
-/// Attribute types that have a keyword; the others are written as OIDs.
+/// The OIDs of distinguished name attributes that are printed as a keyword, such as `CN`. Other attributes are printed as OIDs.
 const KEYWORDS: [(&str, &str); 9] = [
     ("2.5.4.3", "CN"),
     ("2.5.4.6", "C"),
@@ -28,7 +28,7 @@ const TEXTS: [u8; 6] = [0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e];
 pub(crate) struct Certificate<'a> {
     /// The certificate's subject: the DER content of its X.509 `Name`.
     pub(crate) subject: &'a [u8],
-    /// The issuer, as the content of a `Name`.
+    /// The issuer's distinguished name: the DER content of the X.509 `Name`.
     pub(crate) issuer: &'a [u8],
     /// The public key, as a whole `SubjectPublicKeyInfo`.
     pub(crate) public_key: &'a [u8],

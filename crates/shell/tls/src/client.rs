@@ -68,7 +68,7 @@ impl Connector {
         Ok(StreamOwned::new(Self::shake_hands(terms, host, &mut socket)?, socket))
     }
 
-    /// The validity of the certificate that expires first, among those that a server sends in a handshake.
+    /// Returns the validity period of the earliest-expiring certificate that a server sends in its TLS handshake.
     ///
     /// # Errors
     /// As [`Self::connect_blocking`].

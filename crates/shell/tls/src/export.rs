@@ -1,4 +1,4 @@
-//! Converts stores for the drivers that build their own TLS configuration and read only unencrypted PEM.
+//! Converts key stores and trust stores to unencrypted PEM, for drivers that build their own TLS configuration and read no other format.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

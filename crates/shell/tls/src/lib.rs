@@ -86,7 +86,7 @@ impl fmt::Debug for Acceptor {
 }
 
 impl Acceptor {
-    /// An acceptor with this identity. Without `clients`, no client certificate is requested.
+    /// Creates a TLS acceptor that presents the certificate in `identity`. If `clients` is `None`, it requests no client certificate.
     #[must_use]
     pub fn new(
         runtime: &Runtime,
@@ -127,7 +127,7 @@ impl Acceptor {
         Self(Arc::new(config))
     }
 
-    /// Encrypts an accepted socket.
+    /// Wraps an accepted socket in a server-side TLS session.
     ///
     /// # Errors
     /// None that a peer could cause.

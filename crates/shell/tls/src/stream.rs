@@ -1,4 +1,4 @@
-//! A socket and the state of its encryption.
+//! A TLS stream: a socket together with its TLS connection state.
 
 use std::io::{self, IoSlice, Read, Write};
 use std::task::{Context, Poll};
@@ -59,7 +59,8 @@ impl TlsStream {
         Ok(())
     }
 
-    /// Flushes as much as fits. `poll_readable` then waits for the socket to accept the rest.
+    /// Writes as much buffered TLS data as the socket accepts without blocking. `poll_readable` then waits for the socket to accept the
+    /// rest.
     fn flush_some(&mut self) -> io::Result<()> {
         match self.flush() {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Ok(()),

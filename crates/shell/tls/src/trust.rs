@@ -1,4 +1,4 @@
-//! Which certificates of peers are accepted: those that Java accepts (`sun.security.validator.PKIXValidator`).
+//! Validates a TLS peer's certificate chain by Java's rules (`sun.security.validator.PKIXValidator`), with a few exceptions.
 //!
 //! A certificate that is itself in the trust store needs no CA. Any other needs a path to a trusted CA, and not every trusted
 //! certificate is that of a CA: a client's certificate in a trust store does not let that client issue others.

@@ -142,7 +142,7 @@ impl History {
         all.filter(|(_, _, write)| self.operations[write.operation].outcome == Outcome::Done)
     }
 
-    /// All steps, with their operations.
+    /// Iterates over the steps of all operations in the test history, each paired with the operation that it belongs to.
     pub fn steps(&self) -> impl Iterator<Item = (&Operation, &Step)> {
         self.operations.iter().flat_map(|operation| operation.steps.iter().map(move |step| (operation, step)))
     }

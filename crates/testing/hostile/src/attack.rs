@@ -40,7 +40,7 @@ pub struct Slow {
 const SLOW: Duration = Duration::from_millis(300);
 
 impl Attack {
-    /// Describes the slow frames that were in flight at `moment`.
+    /// Describes the test's slow requests that were in flight at `moment`, with their types and durations.
     pub fn at(&self, corpus: &Corpus, moment: Instant) -> Vec<String> {
         let under_way =
             self.slow.iter().filter(|slow| slow.begun <= moment && moment <= slow.begun + slow.took);

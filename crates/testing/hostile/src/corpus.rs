@@ -40,7 +40,7 @@ pub struct Corpus {
 }
 
 impl Corpus {
-    /// Every API and version that a broker advertises.
+    /// Builds the corpus of test requests for every API and version that the broker at `address` advertises.
     pub fn of(address: &str) -> Result<Corpus, String> {
         let mut stream = wire::connect(address)?;
         let served = wire::api_versions(&mut stream)?;
@@ -198,7 +198,7 @@ fn fetch(random: &mut Random) -> Vec<u8> {
     wire::frame(ApiKey::Fetch, 4 + random.below(9) as i16, 1, &request).unwrap_or_else(|| noise(random))
 }
 
-/// Every request of the specification by its key.
+/// Loads all request definitions from the Kafka protocol specification, indexed by API key.
 fn requests() -> Result<BTreeMap<i16, Message>, String> {
     let mut found = BTreeMap::new();
     let files = std::fs::read_dir(SPECIFICATION).map_err(|error| format!("{SPECIFICATION}: {error}"))?;

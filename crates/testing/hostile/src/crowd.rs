@@ -20,7 +20,7 @@ pub fn idle(address: &str, count: usize) -> Result<Vec<TcpStream>, String> {
     Ok(all)
 }
 
-/// Connections that announce a hundred megabytes and send a byte now and then.
+/// Test connections that declare a request size of 100 MB and then send only an occasional byte.
 pub struct Trickle {
     stopping: Arc<AtomicBool>,
     thread: JoinHandle<usize>,

@@ -19,7 +19,7 @@ use crate::wire;
 /// The pause between two rounds of requests by the well-behaved client.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// The slowest round of produce and fetch.
+/// The timings of the well-behaved client's slowest round trip of producing a record and fetching it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Longest {
     /// Milliseconds until the record was acknowledged.

@@ -29,9 +29,9 @@ const PARTITIONS: [i32; 2] = [6_000, 9_000];
 const WRITTEN: i32 = 3_000;
 /// The number of topics that each of the test's large requests names.
 const TOPICS: usize = 1_000;
-/// Connections that send the same request concurrently.
+/// The number of connections that send the same request concurrently.
 const ASKING: usize = 8;
-/// Nonexistent topic names in one Metadata request: about 10 MB.
+/// The number of nonexistent topic names in one Metadata request, which makes it about 10 MB.
 const NAMES: usize = 500_000;
 /// Resources in one DescribeConfigs request.
 const RESOURCES: usize = 2_000;

@@ -170,7 +170,8 @@ fn run(options: &Options) -> Result<u64, String> {
     report.result(&name, grown <= options.grown_mib);
     let (longest, errors) = heavy::run(&options.address, &healthy)?;
     report.result(&format!("the healthy client saw {errors} errors beside heavy requests"), errors == 0);
-    // Make no latency allowance for disk stalls during the large requests, because the broker itself causes those stalls.
+    // During the large requests, count disk stalls against the well-behaved client's latency limit, because the broker itself causes
+    // those stalls.
     judge_longest(options, &mut report, "beside heavy requests", longest.ms(), 0.0);
     healthy.finish()?;
     println!("{} passed, {} failed", report.passed, report.failed);

@@ -17,7 +17,7 @@ pub struct Shape {
     pub text: bool,
     /// How the records are compressed.
     pub codec: Codec,
-    /// Batches of different seeds have different keys and texts.
+    /// The random seed from which the batch's keys and text values are generated.
     pub seed: u64,
 }
 

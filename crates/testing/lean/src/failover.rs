@@ -1,4 +1,4 @@
-//! Measures when a cluster's partitions accept records with acks=all.
+//! The failover benchmark: measures the times at which a cluster's partitions are available for writes with acks=all.
 //!
 //! Each partition's record is sent to every broker and only the leader accepts it, so the results exclude leader discovery.
 
@@ -45,8 +45,8 @@ enum Event {
     InputEnded(Instant),
 }
 
-/// Measures each partition's longest gap between acknowledgements. Prints an empty line once all have acknowledged a record, and ends
-/// once each has accepted a record sent after standard input closed.
+/// Produces continuously and measures each partition's longest gap between acknowledgements. Prints an empty line once every partition
+/// has acknowledged a record. After standard input is closed, it ends as soon as every partition has acknowledged a newly sent record.
 pub fn pauses(given: &Arguments) -> Result<String, String> {
     let partitions = given.count("partitions", 1)?;
     let (events, heard) = mpsc::sync_channel(1024);

@@ -7,7 +7,8 @@
 
 const CHUNK: usize = 64 << 20;
 
-/// Pre-touched memory that is released to the kernel during the run.
+/// Memory that is faulted in before a benchmark and freed gradually during it, so that the broker's page cache can grow without
+/// hypervisor page faults.
 pub struct Feeder(Vec<Vec<u8>>);
 
 impl Feeder {
@@ -17,7 +18,7 @@ impl Feeder {
         Self((0..chunks).map(|_| vec![1u8; CHUNK]).collect())
     }
 
-    /// Frees chunks, keeping enough for the `bytes` that remain to be written plus one chunk.
+    /// Releases preallocated memory as the benchmark writes, keeping enough for the `bytes` that remain to be written, plus one chunk.
     pub fn left(&mut self, bytes: u64) {
         let keep = usize::try_from(bytes).unwrap_or(0) / CHUNK + 1;
         self.0.truncate(keep);

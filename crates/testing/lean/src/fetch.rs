@@ -1,4 +1,4 @@
-//! Fetch load, closed loop: every connection reads its partitions from the start, and again when it has reached the end.
+//! A closed-loop fetch benchmark: each connection repeatedly reads its partitions from start to end.
 
 use std::thread;
 use std::time::Instant;
@@ -27,7 +27,7 @@ struct FetchTotals {
     bytes: u64,
 }
 
-/// Runs the load and prints its figures.
+/// Runs the fetch benchmark and reports its results.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let connections = given.count("connections", 1)?;
     let plan = Plan {

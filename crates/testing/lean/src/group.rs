@@ -15,7 +15,7 @@ const SYNC_GROUP: i16 = 14;
 const DESCRIBE_GROUPS: i16 = 15;
 const LIST_GROUPS: i16 = 16;
 
-/// Error codes that a member handles.
+/// The error code that tells a group member to rejoin.
 pub const REBALANCE_IN_PROGRESS: i16 = 27;
 const MEMBER_ID_REQUIRED: i16 = 79;
 /// The retriable coordinator errors: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR.
@@ -63,7 +63,7 @@ pub fn find(connection: &mut Connection, group: &str) -> Result<(), String> {
     }
 }
 
-/// An OffsetCommit of one offset for the first partitions of a topic.
+/// Encodes an OffsetCommit request that commits the same offset for the first `partitions` partitions of a topic.
 pub fn commit_frame(
     group: &str,
     (generation, member): (i32, &str),

@@ -72,8 +72,8 @@ fn configure_offsets(given: &Arguments) -> Result<(), String> {
     admin::alter(&given.about("__consumer_offsets")).map(drop)
 }
 
-/// In a group of `--members`, one member joins and one leaves, `--rounds` times. Measures the time until all members are in the same
-/// generation again.
+/// Benchmarks rebalances in a group of `--members` members. In each of `--rounds` rounds, one member joins and one leaves. Measures the
+/// time until all members are in the same generation again.
 pub fn rebalance(given: &Arguments) -> Result<String, String> {
     let (members, rounds) = (given.count("members", 10)?, given.count("rounds", 5)?);
     let protocol = Protocol::given(given)?;

@@ -1,4 +1,4 @@
-//! Latency from the intended time of sending until a waiting consumer has the record.
+//! Measures end-to-end latency: from a record's scheduled send time until a long-polling consumer receives it.
 
 use std::thread;
 use std::time::{Duration, Instant};

@@ -1,4 +1,5 @@
-//! Small transactions in a closed loop: one record and a commit, by producers with a transactional id each.
+//! A closed-loop benchmark of small transactions: each producer has its own transactional id, and repeatedly writes one record and
+//! commits.
 //!
 //! The benchmark producers use transaction protocol version 2 (KIP-890), like the Java client: Produce v12 begins the transaction and
 //! EndTxn v5 returns the next epoch, so each transaction is two requests. The given broker must lead the partitions; a coordinator on

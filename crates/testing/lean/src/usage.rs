@@ -1,4 +1,5 @@
-//! CPU time around a run: the broker's, our own, and whatever else the machine did (the noise check).
+//! Measures the CPU time used during a benchmark run by the broker, by the load generator, and by other processes, which indicates
+//! interference.
 
 use std::fs;
 use std::time::Instant;

@@ -15,7 +15,7 @@ use crate::arguments::Arguments;
 use crate::batch::{self, Record};
 use crate::wire::{Connection, earliest, fetch_request, fetched};
 
-/// How long a partition may have no leader, as after a start.
+/// How long to wait for a partition to get a leader, for example after the broker has started.
 const PATIENCE: Duration = Duration::from_secs(30);
 const MAX_BYTES: i32 = 4 << 20;
 

@@ -45,11 +45,11 @@ impl Request {
     pub fn tags(&mut self) -> &mut Self {
         self.i8(0)
     }
-    /// A compact field that is null: an array, a string.
+    /// Appends a null compact array or compact string to the request.
     pub fn null(&mut self) -> &mut Self {
         self.i8(0)
     }
-    /// The length of a compact array or string.
+    /// Writes the length prefix of a compact array or string.
     pub fn length(&mut self, length: usize) -> &mut Self {
         let mut rest = length + 1;
         while rest >= 0x80 {
@@ -165,7 +165,7 @@ impl<'a> ResponseReader<'a> {
         let length = self.i16()?;
         self.take(usize::try_from(length).unwrap_or(0))
     }
-    /// Bytes or null.
+    /// Reads a nullable, length-prefixed byte field. Null is returned as an empty slice.
     pub fn bytes(&mut self) -> Result<&'a [u8], String> {
         let length = self.i32()?;
         self.take(usize::try_from(length).unwrap_or(0))
@@ -183,7 +183,7 @@ const LARGEST: usize = 256 << 20;
 /// Splits socket input into length-prefixed frames. One read consumes all available bytes.
 pub struct Frames {
     buffer: Vec<u8>,
-    /// The buffer positions after the last consumed frame and after the last received byte.
+    /// The buffer position after the last consumed frame. `end` is the position after the last received byte.
     taken: usize,
     end: usize,
 }

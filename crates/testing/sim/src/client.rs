@@ -120,7 +120,7 @@ impl Client {
         tell(self.history.borrow().incarnation(), self.runtime.now().as_millis() * 1000, what);
     }
 
-    /// Sleeps for a random time of up to `most`, scaled up in a cluster.
+    /// Sleeps for a random time of up to `most`. In a cluster simulation, the limit is multiplied by `CLUSTER_PACE`.
     pub async fn pause(&self, most: Duration) {
         let most = if self.routes.is_some() { most * CLUSTER_PACE } else { most };
         let nanos = self.runtime.random_u64() % (most.as_nanos() as u64).max(1);

@@ -39,7 +39,7 @@ pub struct Swarm {
     pub incarnations: u64,
     /// The maximum duration of an incarnation.
     pub max_uptime: Duration,
-    /// Some incarnations end during startup.
+    /// Whether the simulation run sometimes terminates the node while it is still starting.
     pub early_deaths: bool,
     /// Whether the simulation run includes kills of the node's process.
     pub kills: bool,
@@ -49,7 +49,7 @@ pub struct Swarm {
     pub stops: bool,
     /// Whether this simulation run resets network connections at random.
     pub resets: bool,
-    /// The network is down for a while.
+    /// Whether the simulation run injects temporary network outages.
     pub cuts: bool,
     /// Whether the simulation run injects disk I/O errors.
     pub disk_errors: bool,
@@ -128,13 +128,15 @@ impl Swarm {
         swarm
     }
 
-    /// Randomly enables record deletion and log directory moves. A separate random stream keeps seeds without them unchanged.
+    /// Randomly enables record deletion and log directory moves for a simulation run. It uses a separate random number generator, so that
+    /// a seed that enables neither runs exactly as it would without this step.
     #[must_use]
     pub fn reshaping(self, random: &mut Random) -> Self {
         Self { shrinks: random.chance(3), moves: random.chance(4), ..self }
     }
 
-    /// Enables interleaved I/O jobs in only half of the seeds, because they are slow to simulate. Uses a separate random stream.
+    /// Randomly enables the interleaving of I/O jobs for half of the simulation runs, because it is slow to simulate. Uses a separate
+    /// random stream.
     #[must_use]
     pub fn stepping(self, random: &mut Random) -> Self {
         let steps = if random.chance(2) { 2 + random.below(8) } else { 0 };
@@ -147,7 +149,7 @@ impl Swarm {
         Self { transactions: random.chance(3), ..self }
     }
 
-    /// Chooses a transactional workload that expects these faults.
+    /// Chooses random parameters for the transactional workload, and tells it whether this run may have delayed requests or clock jumps.
     pub fn transaction_plan(&self, random: &mut Random) -> transactions::Plan {
         transactions::Plan {
             late_requests: self.cuts,
@@ -244,7 +246,8 @@ pub fn shape(random: &mut Random) -> Shape {
     }
 }
 
-/// Configures frequent retention checks and several log directories, if the seed needs them.
+/// Configures several log directories if this simulation run moves replicas between them, and frequent retention checks if it deletes old
+/// records.
 pub fn reshape(swarm: &Swarm, random: &mut Random, shape: &mut Shape) {
     if swarm.moves {
         shape.directories = 2 + random.below(2) as usize;

@@ -7,7 +7,7 @@ use crate::history::Counts;
 use crate::invariants::Violation;
 use crate::scenario::Report;
 
-/// One in this many seeds is run twice to compare the traces.
+/// One in this many seeds is run twice and the event traces are compared, to check that the simulation is deterministic.
 const TWICE_ONE_IN: u64 = 10;
 
 /// The combined results of simulation runs with many seeds: summed counters, the seeds that failed, and the elapsed time.

@@ -161,7 +161,8 @@ impl StoreClient {
         (is_faulty.then(|| random.pick(faults)), Random::new(random.next_u64()))
     }
 
-    /// Sends a request. `apply` gets the key and the body as they reach the store.
+    /// Simulates a request to the object store, possibly with an injected fault. `apply` performs it on the bucket, and receives the
+    /// object key and the body, which the fault may have corrupted.
     fn send<T: 'static>(
         &self,
         key: &str,

@@ -1,4 +1,4 @@
-//! Writes the input of an application, waits for it, and reads its output.
+//! Produces the input records for a benchmarked streams application, waits until it has processed them, and reads its output.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
@@ -50,7 +50,8 @@ async fn end_offsets(admin: &SharedAdmin, topics: &[&str]) -> Outcome<BTreeMap<T
         .collect()
 }
 
-/// Waits until the application has committed its inputs and its repartition topics. `slack` allows for a transaction marker.
+/// Waits until the application's committed offsets reach the end of its input and repartition topics. `slack` is the lag tolerated for a
+/// trailing transaction marker.
 pub async fn wait(servers: &str, application: &str, slack: i64, inputs: &[&str]) -> Outcome {
     let admin = SharedAdmin::builder(servers).build()?;
     let input_ends = end_offsets(&admin, inputs).await?;

@@ -1,4 +1,4 @@
-//! The topologies. Each workload writes the topic `APPLICATION-WORKLOAD`.
+//! The stream topologies that the benchmark runs. Each workload writes its output to the topic `APPLICATION-WORKLOAD`.
 
 use std::cell::LazyCell;
 
@@ -21,8 +21,8 @@ struct Best {
     auction: i64,
 }
 
-/// The grace period of the benchmark's windows and joins. It must cover the time skew between input partitions, by which repartitioned
-/// records are out of order.
+/// The grace period of the benchmark's windows and joins. It must cover the timestamp skew between input partitions, because
+/// repartitioning can put records out of order by that much.
 const GRACE: std::time::Duration = hours(1);
 
 pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology> {

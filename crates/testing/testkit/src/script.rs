@@ -7,7 +7,7 @@ use std::path::Path;
 /// How a script separates output from commands.
 #[derive(Clone, Copy, Debug)]
 pub enum Format {
-    /// Output follows its command, indented by this many spaces.
+    /// In the test script, each command is followed by its expected output, indented by this many spaces.
     Indented(usize),
     /// Each script entry is a command of one or more lines, a `----` line, and the expected output up to the next empty line.
     Dashes,
@@ -28,7 +28,7 @@ pub fn check_recording(path: &Path, format: Format, run: impl FnMut(&str) -> Vec
     assert_same(path, &text, &play(&text, format, run), "it is a recording");
 }
 
-/// Compares a file with `found`, or rewrites it.
+/// Asserts that a file's content equals `found`. If the environment variable `UPDATE` is set, writes `found` to the file instead.
 #[track_caller]
 pub fn compare(path: &Path, found: &str) {
     if std::env::var_os("UPDATE").is_some() {

@@ -85,7 +85,8 @@ impl Delays {
         })
     }
 
-    /// The delay before restarting something that failed after `ran_for`. A run of at least the maximum delay counts as a success.
+    /// Returns the delay before restarting a task or process that failed after running for `ran_for`. If it ran for at least the maximum
+    /// delay, the back-off is reset first.
     pub fn after_run(&mut self, ran_for: Duration) -> Duration {
         if ran_for >= Duration::from_millis(self.backoff.most_ms) {
             self.reset();

@@ -30,7 +30,7 @@ id! {
     Offset(i64)
 }
 id! {
-    /// Counts the leaders of a partition (or of the quorum); grows with each new one. −1 means unknown.
+    /// The leader epoch of a partition or of the quorum, which increases with each new leader. −1 means unknown.
     LeaderEpoch(i32)
 }
 id! {

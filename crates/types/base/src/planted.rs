@@ -32,61 +32,61 @@ pub enum PlantedBug {
     VotesTwice,
     /// Injected bug: a Raft voter grants its vote by comparing only log end offsets, ignoring the logs' last epochs.
     VoteByOffsetAlone,
-    /// A node with a new disk can vote in place of its old directory id.
+    /// Injected bug: a node whose disk was replaced can still vote as the voter with its old directory id.
     NewDiskVotes,
     /// Injected bug: the quorum leader resumes leading in the same epoch after a restart.
     LeaderContinuesEpoch,
     /// The quorum's leader counts itself for records that it has not synced.
     LeaderCountsUnsynced,
-    /// The quorum's leader commits records of an earlier epoch because a majority has them.
+    /// Injected bug: the quorum leader commits records of an earlier epoch merely because a majority of voters has them.
     CommitsEarlierEpoch,
     /// Injected bug: the quorum leader counts a voter with a diverged log towards the majority.
     DivergedVoterCounts,
     /// Injected bug: the Raft leader does not resign when a majority of the voters stops fetching from it.
     NoCheckQuorum,
-    /// A voter sends its next fetch before the fetched records are synced.
+    /// Injected bug: a voter sends its next fetch before the fetched records are synced to disk.
     VoterFetchesBeforeSync,
     /// A voter whose log has diverged from the leader's truncates to its own high watermark.
     VoterTruncatesToWatermark,
-    /// A change of the voters begins before the last one is committed.
+    /// Injected bug: a voter set change begins before the previous one is committed.
     TwoVoterChanges,
-    /// A change of the voters stays in force when its record is truncated.
+    /// Injected bug: a change of the voter set stays in effect after its record is truncated from the log.
     VotersSurviveTruncation,
     /// A snapshot wrongly stores the voter set at the log's end instead of the voter set at the snapshot's offset.
     SnapshotWithLatestVoters,
-    /// Transaction markers are sent before the commit or abort decision is committed.
+    /// Injected bug: transaction markers are sent before the commit or abort decision is committed.
     MarkersBeforeDecision,
-    /// The EndTxn response is sent before the decision is committed.
+    /// Injected bug: the EndTxn response is sent before the transaction's outcome is committed to the transaction log.
     AnswersBeforeDecision,
-    /// Transactional offset commits take effect before the transaction commits.
+    /// Injected bug: transactional offset commits take effect before the transaction commits.
     OffsetsAtOnce,
-    /// A producer that begins to use a transactional id does not get the next epoch.
+    /// Injected bug: the producer epoch is not bumped when a new producer takes over a transactional id.
     EpochNotRaised,
     /// Injected bug: a timed-out transaction is aborted without fencing its producer.
     TimeoutWithoutFence,
-    /// EndTxn changes the outcome of a transaction that is already decided.
+    /// Injected bug: EndTxn changes the outcome of a transaction that is already decided.
     DecidesAnew,
     /// Injected bug: after loading its log, a transaction coordinator does not resend the markers of prepared transactions.
     PreparedForgotten,
-    /// The last stable offset moves past open transactions.
+    /// Injected bug: the last stable offset advances past open transactions.
     StablePastOpen,
     /// Injected bug: after a restart, the broker no longer knows which transactions were aborted.
     AbortedForgotten,
-    /// A share partition reports acknowledgements as stored without writing them.
+    /// Injected bug: a share partition reports acknowledgements as stored without writing them.
     ShareStateNotWritten,
-    /// A new leader of a share partition starts after the last stored range and skips the unfinished records before it. An
-    /// added partition starts at `share.auto.offset.reset`.
+    /// Injected bug: a new share partition leader starts at the last stored offset range, skipping the unfinished records before it.
+    /// Also, a partition added to a topic starts at `share.auto.offset.reset` instead of offset 0.
     ShareHolesSkipped,
-    /// A record is archived although its dead letter could not be written.
+    /// Injected bug: a share group's record is archived although writing it to the dead-letter topic failed.
     ShareArchivesWithoutLetter,
     /// Injected bug: a share partition that was loaded from stored state does not read the record keys that it needs for per-key
     /// ordering.
     ShareKeysForgotten,
-    /// A share partition that was loaded from stored state does not read delivery times.
+    /// Injected bug: a share partition that was loaded from stored state ignores the records' scheduled delivery times.
     ShareDeliveryTimesForgotten,
-    /// A closed share session releases the records of the other members too.
+    /// Injected bug: closing a share session also releases the records that other members have acquired.
     ShareReleasesAllMembers,
-    /// The controller elects a replica that is not in sync, although the topic does not allow it.
+    /// Injected bug: the controller elects an out-of-sync replica although the topic does not allow unclean leader election.
     ElectsOutOfSync,
     /// Injected bug: a broker stays an eligible leader replica (ELR) after an unclean shutdown.
     EligibleAfterCrash,
@@ -94,7 +94,7 @@ pub enum PlantedBug {
     EligibleWhileCommitting,
     /// Eligible leader replicas are wrongly kept when `min.insync.replicas` changes.
     EligibleUnderOtherMinimum,
-    /// A replica that a reassignment has removed stays among the eligible leader replicas (ELR).
+    /// Injected bug: a replica that a reassignment has removed stays among the eligible leader replicas (ELR).
     EligibleWithoutLog,
     /// The controller adds a broker to an ISR although it has restarted since it caught up.
     IsrOfOldIncarnation,
@@ -106,26 +106,28 @@ pub enum PlantedBug {
     MetadataTransactionLeftOpen,
     /// Injected bug: a leader commits records that its followers do not have.
     CommitsAlone,
-    /// A leader commits records once `min.insync.replicas` replicas have them, instead of the whole ISR.
+    /// Injected bug: a leader commits records once `min.insync.replicas` replicas have them, instead of the whole ISR.
     CommitsByCount,
     /// Injected bug: the high watermark advances while fewer replicas are in sync than `min.insync.replicas`.
     CommitsUnderMinIsr,
     /// Injected bug: a leader commits records that its followers have synced to disk but it has not.
     CommitsUnheld,
-    /// A joining replica counts for the high watermark only once the controller has confirmed the ISR expansion.
+    /// Injected bug: a replica that is joining the ISR counts for the high watermark only after the controller has confirmed the ISR
+    /// expansion.
     JoiningNotCounted,
     /// The leader advances the high watermark without waiting for ISR members that have not yet fetched in its leader epoch.
     UnheardNotCounted,
-    /// A replica joins the ISR based on its progress in an earlier broker epoch.
+    /// Injected bug: a replica joins the ISR based on its progress in an earlier broker epoch.
     JoinsWithoutBrokerEpoch,
-    /// A replica joins the ISR without the records of earlier epochs.
+    /// Injected bug: a replica joins the ISR before it has all records of earlier leader epochs.
     JoinsBeforeEpochStart,
     /// Injected bug: a replica joins the ISR although it lacks records that are committed in the current leader epoch.
     JoinsBelowWatermark,
     /// Injected bug: a replica that left the ISR rejoins based on its earlier progress, without a new fetch, even if its log directory
     /// has failed.
     RejoinsWithoutFetch,
-    /// Killed brokers never count as eligible leader replicas, and the last known leader is elected even though it has lost its log.
+    /// Injected bug: killed brokers never count as eligible leader replicas, and the last known leader is elected even though it has lost
+    /// its log.
     EmptyLastLeaderElected,
     /// Injected bug: the last member of an ISR stays in it although it has lost its log.
     EmptyReplicaStaysInSync,
@@ -136,7 +138,7 @@ pub enum PlantedBug {
     /// The leader assumes that an ISR change was not applied if a retry of its AlterPartition request is rejected, although the first
     /// attempt may have succeeded.
     OutdatedForgotten,
-    /// Stale metadata overwrites the newer state from an AlterPartition response.
+    /// Injected bug: stale metadata overwrites the newer partition state from an AlterPartition response.
     OlderRegistrationTaken,
     /// A leader proposes an ISR change while another is in flight.
     TwoProposals,
@@ -154,13 +156,15 @@ pub enum PlantedBug {
     FollowerCommitsAlone,
     /// Injected bug: a leader that becomes a follower still acknowledges its pending produce requests.
     DeposedAcknowledges,
-    /// A broker keeps the log of a replica that was reassigned to another broker.
+    /// Injected bug: a broker keeps the log of a replica that was reassigned to another broker.
     ReassignedStays,
-    /// With `headwater.acks.all=memory`, a sync due to `flush.messages` acknowledges a write without waiting for the other replicas.
+    /// Injected bug: with `headwater.acks.all=memory`, a sync due to `flush.messages` acknowledges a write without waiting for the other
+    /// replicas.
     FlushForCommit,
-    /// A leader that stops does not wait for its followers.
+    /// Injected bug: a leader that is shutting down does not wait for its followers to catch up.
     StopsUndrained,
-    /// A follower of a compacted topic keeps its uncommitted records unless the leader's high watermark is past its log end.
+    /// Injected bug: a follower of a compacted topic keeps its uncommitted records unless the leader's high watermark is past its log
+    /// end.
     UnprovenRecordsKept,
     /// Injected bug: a replica on a full disk keeps its leadership and stays in the ISR.
     FullDiskStaysInIsr,
@@ -175,7 +179,7 @@ pub enum PlantedBug {
     RollbackIgnored,
     /// Injected bug: a segment counts as copied to remote storage as soon as its upload starts, instead of when it finishes.
     StartedCopyCounts,
-    /// An upload is not read back before it is committed.
+    /// Injected bug: a segment uploaded to remote storage is marked as copied without being read back and verified.
     CopyUnverified,
     /// A remote read ignores abort markers in later segments.
     LaterAbortsIgnored,

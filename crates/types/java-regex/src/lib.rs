@@ -152,7 +152,8 @@ impl<'a> Captures<'a> {
         }
     }
 
-    /// Appends a replacement in the syntax of the `regex` crate.
+    /// Appends `template` to `result`, replacing group references with the captured text. The template uses the syntax of the `regex`
+    /// crate.
     pub fn expand(&self, template: &str, result: &mut String) {
         match self {
             Captures::Linear(captures) => captures.expand(template, result),

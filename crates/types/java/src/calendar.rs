@@ -62,7 +62,8 @@ pub(crate) fn weekday(days: i64) -> i64 {
     (days + 4).rem_euclid(7)
 }
 
-/// The number of the week of `days` in a period that starts at `first`. As in the United States, weeks start on Sunday.
+/// Returns the 1-based week number of the day `days` within a period that starts on the day `first`. As in the United States, weeks start
+/// on Sunday.
 pub(crate) fn week_since(first: i64, days: i64) -> i64 {
     (days - first + weekday(first)) / 7 + 1
 }

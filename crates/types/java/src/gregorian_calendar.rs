@@ -1,4 +1,5 @@
-//! Java's `GregorianCalendar`: Julian before 1582-10-15, lenient, and without a limit on the year. Date libraries have none of the three.
+//! An equivalent of Java's `GregorianCalendar`. Unlike date libraries, it uses the Julian calendar before 1582-10-15, normalizes
+//! out-of-range fields, and has no limit on the year.
 
 use crate::calendar::{civil, days_from_civil, week_since, weekday};
 

@@ -23,7 +23,8 @@ pub fn hash_order_sized<T>(items: Vec<T>, capacity: usize, hash: impl Fn(&T) -> 
     reorder(items, &order)
 }
 
-/// The indexes of `count` keys in iteration order. It is not generic, because each instance of a sort takes about 8 KB of machine code.
+/// Returns the indexes of `count` keys in the order in which a Java `HashMap` would iterate over them. The function is not generic,
+/// because each instantiation of the sort adds about 8 KB of machine code.
 fn bucket_order(count: usize, capacity: usize, hash: &dyn Fn(usize) -> i32) -> Vec<usize> {
     // Reproduce `HashMap`'s table size: a power of two that doubles above a load factor of 0.75. Each bucket keeps insertion order.
     let mut table = u32::try_from(capacity.max(1).next_power_of_two()).unwrap_or(1 << 30);

@@ -26,7 +26,8 @@ const ZONES: [(&str, i64); 16] = [
     ("PST", -8),
     ("PDT", -7),
 ];
-/// The earliest year that a two-digit year can mean. Java derives it from the clock, which would make a replay differ.
+/// The earliest year that a two-digit year can mean. Java derives it from the current date; it is fixed here so that reprocessing a
+/// record gives the same result.
 const FIRST_TWO_DIGIT_YEAR: i64 = 1950;
 
 /// The offset and the names that a time zone has at one instant.
@@ -119,8 +120,8 @@ impl SimpleDateFormat {
         text
     }
 
-    /// Milliseconds since the epoch. As in Java, fields out of range carry over and text after the pattern is ignored.
-    /// Patterns with week numbers (`Y`, `w`, `W`, `F`) parse nothing.
+    /// Parses `text` into milliseconds since the epoch. As in Java, an out-of-range field carries over into the next larger unit, and
+    /// trailing text is ignored. Always returns `None` for patterns with week fields (`Y`, `w`, `W`, `F`).
     pub fn parse(&self, mut text: &str) -> Option<i64> {
         let mut parsed = Parsed { year: 1970, month: 1, day: 1, ..Parsed::default() };
         for (index, part) in self.parts.iter().enumerate() {

@@ -50,8 +50,8 @@ const fn row(
     ApiRow { key, name, min_version, max_version, latest_version_unstable, flexible_from, listeners }
 }
 
-/// librdkafka compresses only for brokers that advertise Produce from this version on, although it is no longer served
-/// (`ApiKeys.PRODUCE_API_VERSIONS_RESPONSE_MIN_VERSION`, KAFKA-18659).
+/// The minimum Produce version that ApiVersions advertises, although the broker no longer supports it. librdkafka disables compression
+/// unless this version is advertised (`ApiKeys.PRODUCE_API_VERSIONS_RESPONSE_MIN_VERSION`, KAFKA-18659).
 pub const PRODUCE_ADVERTISED_MIN_VERSION: i16 = 0;
 
 impl ApiKey {

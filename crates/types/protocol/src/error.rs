@@ -15,7 +15,7 @@ pub enum DecodeError {
     /// A string longer than 32,767 bytes.
     #[error("a string of more than 32767 bytes")]
     StringTooLong,
-    /// More elements than the bytes that remain could hold.
+    /// An array's declared length is more than the remaining bytes could hold.
     #[error("more elements than the remaining bytes could hold")]
     ArrayTooLong,
     /// A known tagged field is shorter than its declared length, or does not exist in this message version.
@@ -24,7 +24,7 @@ pub enum DecodeError {
     /// The decoded form would exceed the memory that was granted to the reader.
     #[error("the decoded message exceeds the memory granted to it")]
     OverBudget,
-    /// A version that the message does not have.
+    /// The requested version is not defined for this message type.
     #[error("version {0} does not exist")]
     Version(i16),
 }

@@ -43,7 +43,7 @@ pub(crate) fn open_frame(r: &mut Reader<'_>) -> Result<(u32, i16), FrameError> {
     r.error().map_or(Ok((key, version)), |error| Err(FrameError::Frame(error)))
 }
 
-/// Writes frame version, key and version.
+/// Writes the header of a metadata record: the frame version, the record type (API key) and the record version.
 pub(crate) fn put_frame(w: &mut Writer, key: i16, version: i16) {
     w.unsigned_varint(FRAME_VERSION);
     w.unsigned_varint(u32::from(key.cast_unsigned()));
@@ -132,7 +132,7 @@ macro_rules! framed_records {
 /// Defines the enum of a coordinator's record keys.
 macro_rules! record_keys {
     ($($key:literal => $variant:ident($message:ident),)*) => {
-        /// The key of a record, by its kind.
+        /// The key of a coordinator record, with one variant for each record type.
         #[derive(Clone, Debug, PartialEq)]
         pub enum RecordKey { $($variant($message),)* }
 
@@ -154,7 +154,7 @@ macro_rules! record_keys {
                 }
             }
 
-            /// Writes a record's key: kind, message.
+            /// Encodes a record's key: the INT16 record type, followed by the key's fields.
             pub fn encode(&self) -> Result<Vec<u8>, $crate::EncodeError> {
                 let mut w = $crate::Writer::new();
                 w.i16(self.key());
@@ -189,7 +189,7 @@ macro_rules! record_values {
                 match self { $(Self::$variant(_) => $key,)* }
             }
 
-            /// Reads the value of a record of kind `key`: version, message.
+            /// Decodes the value of a coordinator record of type `key`: a 16-bit version, followed by the message.
             pub fn decode(key: i16, bytes: &[u8]) -> Result<Self, $crate::FrameError> {
                 let mut r = $crate::Reader::new(bytes);
                 let version = $crate::framing::open_short(&mut r)?;

@@ -7,7 +7,7 @@ use crate::{ApiKey, DecodeError, EncodeError, Reader, Writer};
 pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
     /// Kafka's name for the message.
     const NAME: &'static str;
-    /// The API key or the kind of record, -1 when it has none.
+    /// The message's API key or record type id; -1 if it has neither.
     const KEY: i16;
     /// The message's lowest version.
     const MIN_VERSION: i16;

@@ -173,8 +173,8 @@ impl<'a> Reader<'a> {
         Uuid::from_bytes(self.fixed())
     }
 
-    /// A number of one to five bytes, seven bits in each, lowest first. Bits beyond the 32nd are dropped and a sixth
-    /// byte is an error (`ByteUtils.readUnsignedVarint`).
+    /// Reads an unsigned varint of one to five bytes (`ByteUtils.readUnsignedVarint`). Bits beyond the 32nd are dropped, and a sixth byte
+    /// is an error.
     #[inline]
     pub fn unsigned_varint(&mut self) -> u32 {
         match self.bytes[self.at..self.end].first() {
@@ -272,7 +272,7 @@ impl<'a> Reader<'a> {
         Some(self.at - taken..self.at)
     }
 
-    /// An array whose elements are read by a closure; see [`Reader::array`].
+    /// Reads an array, decoding each element with a closure; see [`Reader::array`].
     pub(crate) fn view_array<T>(
         &mut self,
         compact: bool,
@@ -323,7 +323,7 @@ impl<'a> Reader<'a> {
         Some(elements)
     }
 
-    /// Reads an array's length and allocates its vector, charging the budget.
+    /// Reads an array's length and allocates its vector, counting the allocation against the message's memory limit.
     fn elements<T>(&mut self, compact: bool, nullable: bool, smallest: usize) -> Option<(usize, Vec<T>)> {
         let length = self.length(compact, nullable)?;
         if length > self.remaining() / smallest {

@@ -131,7 +131,7 @@ impl Writer {
         self.error.get_or_insert(error);
     }
 
-    /// Unless `holds`, records the error that this version cannot express `field`.
+    /// If `holds` is false, records an encoding error saying that this message version does not support `field`.
     pub(crate) fn require(&mut self, holds: bool, field: &'static str) {
         if !holds {
             self.fail(EncodeError::NotInVersion(field));
@@ -143,7 +143,8 @@ impl Writer {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// Records a gap of `len` external bytes.
+    /// Records that `len` bytes belong at the current position, without writing them. The sender inserts them later, and identifies them
+    /// by `token`.
     pub fn external(&mut self, len: u32, token: u64) {
         self.gaps.push(Gap { at: self.bytes.len(), len, token });
     }

@@ -71,8 +71,8 @@ impl BatchOptions {
     }
 }
 
-/// The empty batch that preserves the offsets, producer and sequences of a batch whose records were removed: an uncompressed header
-/// without a base timestamp.
+/// Builds an empty batch that replaces a batch whose records were all removed, preserving its offsets, producer id and sequence numbers.
+/// It is only a header, with no compression and no base timestamp.
 #[must_use]
 pub fn empty_batch(header: &BatchHeader) -> Vec<u8> {
     let attributes =

@@ -20,8 +20,8 @@ pub const MAX_DECOMPRESSED_BYTES: usize = 128 << 20;
 /// The most offsets in one append: a segment's indexes hold relative offsets of 31 bits.
 pub const MAX_APPEND_OFFSETS: i64 = i32::MAX as i64;
 
-/// Appends to `out` the part of a data batch that is within `offsets`, in format 2 and without its producer. Returns its header, or
-/// `None` if it has no such record. The caller must have verified the batch's checksum.
+/// Copies a data batch's records within `offsets` to `out`, as a batch in message format v2 with no producer id. Returns the new header,
+/// or `None` if no record is in the range. The caller must have verified the batch's checksum.
 ///
 /// # Errors
 /// The batch has to be rebuilt, and its records cannot be read.
@@ -83,7 +83,7 @@ pub struct Chunk {
     pub bytes: Vec<u8>,
 }
 
-/// Collects the next chunks of one partition's copy.
+/// Buffers the next record batches to append to an offset-preserving copy of a partition.
 #[derive(Debug)]
 pub struct CopyBuffer {
     next_offset: i64,

@@ -24,7 +24,7 @@ pub enum FetchedError {
     /// A fetched record batch cannot be parsed or fails its checksum.
     #[error("batch after offset {at}: {error}")]
     Batch {
-        /// The next expected offset before the corrupt batch.
+        /// The offset at which the corrupt batch was expected to begin.
         at: Offset,
         /// The parsing or checksum error.
         error: BatchError,

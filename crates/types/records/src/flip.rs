@@ -54,7 +54,8 @@ mod tests {
             for other in (0..whole.len() * 8).step_by(29).filter(|other| *other != bit && !epoch(*other)) {
                 let mut twice = flipped.clone();
                 twice[other / 8] ^= 1 << (other % 8);
-                // Two flips may be classified as one if either only increases the base offset, which then stays valid.
+                // Two flipped bits may be mistaken for one if either of them only increases the base offset, because a higher base offset
+                // is still valid.
                 let grows = bit.max(other) < 64 || (bit.min(other) < 64 && fits(&twice));
                 assert!(epoch(bit) || grows || !is_flipped_bit(&twice, Offset(70)), "bits {bit} and {other}");
             }

@@ -22,8 +22,8 @@ pub fn set_leader_epoch(batch: &mut [u8], epoch: LeaderEpoch) {
     put(batch, at::LEADER_EPOCH, epoch.0.to_be_bytes());
 }
 
-/// Sets timestamp type and max timestamp (ms) and the checksum that follows from them. With `LogAppendTime` the max
-/// timestamp becomes the timestamp of every record.
+/// Sets a batch's timestamp type and max timestamp (ms), and recomputes its CRC. With `LogAppendTime`, the max timestamp becomes the
+/// timestamp of every record.
 pub fn set_max_timestamp_and_type(batch: &mut [u8], timestamps: TimestampType, max_timestamp: i64) {
     let attributes = Attributes(i16::from_be_bytes([batch[at::ATTRIBUTES], batch[at::ATTRIBUTES + 1]]));
     put(batch, at::ATTRIBUTES, attributes.with_timestamp_type(timestamps).0.to_be_bytes());

@@ -19,7 +19,8 @@ use crate::remote::watch::Watch;
 use crate::terminal::{OutputFormat, Reporter};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long `stop` waits for each step. A cluster that does not respond is broken already, and must not delay the stop.
+/// The timeout for each step of the safety check before `headwater stop`. A cluster that does not respond is already unavailable, and
+/// must not delay the stop.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The parameters of the check that the cluster's services, such as Connect and the Schema Registry, keep running if a node stops.
@@ -59,8 +60,8 @@ impl ServicesCheck {
     }
 }
 
-/// The reason not to stop node `stopping`, if it runs the only instance of a service. `nodes` are the brokers on the instance's host. If
-/// `nodes` is empty, a reason is returned too, because that host may be the host of `stopping` under another name.
+/// Returns a reason not to stop node `stopping` if it may run the only instance of a service. `nodes` are the brokers that advertise the
+/// instance's host. If there are none, the instance may still be on `stopping` under another host name, so a reason is returned then too.
 fn sole_instance_objection(instance: &str, services: &str, nodes: &[i32], stopping: i32) -> Option<String> {
     if nodes.is_empty() {
         return Some(format!(

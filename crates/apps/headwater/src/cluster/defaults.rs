@@ -18,8 +18,8 @@ pub const FACTORS: &[&str] = &[
 pub const IN_SYNC: &[&str] =
     &["min.insync.replicas", "transaction.state.log.min.isr", "share.coordinator.state.topic.min.isr"];
 
-/// Replaces the cluster-wide value of each setting in `keys` with `bound(value)`. Returns the new value of the first setting, if it
-/// changed.
+/// Updates the cluster-wide broker settings named in `keys` by applying the function `bound` to each current value. Returns the new value
+/// of the first setting, if it changed.
 pub async fn of_brokers(
     session: &Session,
     keys: &[&str],
@@ -34,8 +34,8 @@ pub async fn of_brokers(
     Ok(alter(session, all, values, bound).await?.get(keys[0]).copied())
 }
 
-/// Replaces `min.insync.replicas` of the transaction state and share state topics with `bound` of its current value. These topics
-/// override the cluster default.
+/// Updates `min.insync.replicas` of the transaction state, share state and remote log metadata topics by applying the function `bound` to
+/// its current value. These topics override the cluster default.
 pub async fn of_state_topics(session: &Session, bound: impl Fn(usize) -> usize) -> Result<(), Failure> {
     for name in [TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC, METADATA_TOPIC] {
         let topic = ConfigResource::new(ResourceType::Topic, name);

@@ -1,4 +1,4 @@
-//! `headwater cluster grow`: three nodes become a cluster that survives the loss of any of them.
+//! `headwater cluster grow`: reconfigures three nodes into a cluster that tolerates the loss of any one of them.
 
 use headwater_client::Target;
 use headwater_client::admin::FeatureUpdate;
@@ -83,8 +83,8 @@ async fn enable_eligible_leaders(session: &Session) -> Result<(), Failure> {
             Ok(()) => format!(
                 "{ELIGIBLE_LEADER_REPLICAS} is 1: partitions do not wait for the node that stopped last."
             ),
-            // Only report the error: an old `metadata.version` lacks eligible leader replicas, but the cluster still survives the loss of
-            // a node.
+            // Report the error but continue. An old `metadata.version` does not support eligible leader replicas, and the cluster
+            // survives the loss of a node without them.
             Err(error) => format!("{ELIGIBLE_LEADER_REPLICAS} stays 0: {error}"),
         });
     }

@@ -13,7 +13,7 @@ pub fn unconfirmed_brokers(view: &View) -> Vec<(i32, String)> {
     silent.filter_map(|(id, it)| Some((*id, it.broker.as_ref()?.to_string()))).collect()
 }
 
-/// Those of `brokers` that accept no connection. It blocks for up to `timeout`.
+/// Returns the ids of the `brokers` that do not accept a connection. Blocks for up to `timeout`.
 pub fn unreachable(brokers: &[(i32, String)], timeout: Duration) -> Vec<i32> {
     std::thread::scope(|scope| {
         let probes: Vec<_> = brokers

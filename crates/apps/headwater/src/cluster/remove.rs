@@ -73,7 +73,8 @@ async fn cancel_moves_to(session: &Session, view: &View, node: i32) -> Result<()
     Ok(())
 }
 
-/// Lowers the defaults so that topics can be created with `brokers` brokers, and written to while one of them is down.
+/// Lowers the default replication factor and `min.insync.replicas` for a cluster that shrinks to `brokers` brokers, so that topics can
+/// still be created, and written to while one broker is down.
 async fn lower_defaults(session: &Session, brokers: usize) -> Result<(), Failure> {
     let in_sync = |it: usize| it.min(brokers.max(2) - 1);
     defaults::of_state_topics(session, in_sync).await?;
@@ -120,8 +121,8 @@ fn check(view: &View, node: i32) -> Result<(), String> {
     ))
 }
 
-/// Refuses a removal that lowers `min.insync.replicas` (fewer than three brokers remain) while a partition has no leader: the
-/// controller would clear the eligible leader replicas.
+/// Refuses to remove a broker if fewer than three would remain and a partition has no leader. Such a removal lowers
+/// `min.insync.replicas`, which makes the controller clear the eligible leader replicas.
 fn check_eligible_leaders(view: &View, node: i32) -> Result<(), String> {
     let lowers = view.members[&node].broker.is_some() && view.those(|it| it.broker.is_some()).len() <= 3;
     let Some(waiting) = view.partitions.iter().find(|it| lowers && it.leader < 0) else { return Ok(()) };

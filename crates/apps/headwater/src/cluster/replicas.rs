@@ -56,8 +56,8 @@ async fn reassign(
         .iter()
         .any(|it| it.name.topic.starts_with("__") && it.replicas.len() == 1)
     {
-        // Wait for the coordinators to migrate state that earlier releases stored in other partitions, which works only while those
-        // partitions have one replica. ListGroups and ListTransactions return after the migration.
+        // Before adding replicas, wait for the coordinators to move records that earlier releases stored in other internal topic
+        // partitions; that works only with one replica. ListGroups and ListTransactions return once it is done.
         admin.list_groups(&[], &[]).await?;
         admin.list_transactions(&TransactionFilter::default()).await?;
     }

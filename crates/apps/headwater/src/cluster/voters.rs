@@ -35,7 +35,8 @@ fn next(view: &View, leaving: Option<i32>) -> Option<Change> {
     }
 }
 
-/// Adds and removes voters one at a time until the voter set fits the remaining nodes.
+/// Adds and removes quorum voters, one at a time, until the cluster has the intended voter set for its nodes. `leaving` is a node that is
+/// being removed from the cluster.
 pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Failure> {
     let deadline = session.runtime.now() + PATIENCE;
     loop {

@@ -112,7 +112,7 @@ pub fn run(arguments: &AclsArguments) -> Result<ExitCode, Failure> {
     })
 }
 
-/// All ACLs, or those that apply to a principal.
+/// Lists all ACLs, or only those that apply to `principal`.
 pub(super) async fn list(
     admin: &Admin,
     principal: Option<String>,
@@ -134,7 +134,7 @@ pub(super) async fn list(
     Ok(acls)
 }
 
-/// ACLs as text and as JSON.
+/// Formats ACLs both as a text table and as JSON.
 pub(super) fn render(acls: &[AclBinding]) -> (String, Value) {
     const COLUMNS: [&str; 7] =
         ["PRINCIPAL", "PERMISSION", "OPERATION", "RESOURCE", "NAME", "PATTERN", "HOST"];

@@ -37,7 +37,8 @@ pub struct NodeArgument {
 }
 
 impl NodeArgument {
-    /// The port or the directory, as [`crate::nodes::choose`] takes them.
+    /// Returns the port or data directory with which the command line selects a local node, in the form that [`crate::nodes::choose`]
+    /// expects.
     pub fn name(&self) -> Result<Option<String>, Failure> {
         let Some(server) = &self.server else {
             return Ok(self.node.clone().or(self.data.as_deref().map(directory_name)));
@@ -50,13 +51,14 @@ impl NodeArgument {
     }
 }
 
-/// The name of a data directory, which is never read as a port.
+/// Formats a data directory as a command-line argument. A name that could be mistaken for a port number gets the prefix `./`.
 pub fn directory_name(directory: &Path) -> String {
     let name = directory.display().to_string();
     if name.parse::<u16>().is_ok() { format!("./{name}") } else { name }
 }
 
-/// Refuses `NOUN NAME VERB …`, in which the name would be ignored.
+/// Rejects a command line that has a resource name before the subcommand (`NAME describe` instead of `describe NAME`), because the name
+/// would be ignored.
 pub fn refuse_name_before_verb(name: Option<&String>, has_verb: bool) -> Result<(), Failure> {
     match name.filter(|_| has_verb) {
         Some(name) => {

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::remote::admin::about_topic;
 use crate::terminal::OutputFormat;
 
-/// The sources of a value in DescribeConfigs that mean "set for this topic" and "set for this group".
+/// The DescribeConfigs `ConfigSource` codes for a value that is set directly on a topic (1) or on a group (8).
 const OWN_SOURCES: [i8; 2] = [1, 8];
 
 #[derive(Debug, clap::Args)]

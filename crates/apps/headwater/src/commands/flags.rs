@@ -25,7 +25,7 @@ const SYNONYMS: &[Synonyms] = &[
     Synonyms { long: &["yes"], short: &['y'] },
 ];
 
-/// Gives each flag of a command and of its subcommands all of its names.
+/// Adds the alternative names of each flag as aliases, in a command and in all its subcommands.
 pub fn with_synonyms(command: Command) -> Command {
     command.mut_args(add_synonyms).mut_subcommands(with_synonyms)
 }
@@ -62,12 +62,13 @@ mod tests {
     use super::*;
     use crate::commands::Cli;
 
-    /// Commands that run a server, whose log is JSON with `--log-format json`.
+    /// The subcommands that run a server. For these, JSON logging is selected with `--log-format json`.
     const SERVERS: [&str; 6] = ["start", "run", "demo", "server", "services", "outbox"];
-    /// Commands that have the options of Kafka's tools, or write files for a shell.
+    /// The commands that these flag tests skip, because they follow the options of Kafka's tools or write files for a shell.
     const OTHERS: [&str; 3] = ["storage", "tools", "completion"];
 
-    /// Each runnable command, with its full name and inherited flags. `build` fails if two flags share a name.
+    /// Lists every runnable CLI command with its full name and inherited flags. This also checks that no two flags share a name, because
+    /// clap fails to build such a command.
     fn commands() -> Vec<(String, Command)> {
         fn collect(words: &str, parent: &Command, found: &mut Vec<(String, Command)>) {
             for command in parent.get_subcommands().filter(|it| !it.is_hide_set() && it.get_name() != "help")

@@ -11,7 +11,7 @@ const HEADINGS: &[(&str, &[&str])] = &[
     ("Other", &["tools", "completion"]),
 ];
 
-/// Replaces clap's list of subcommands, which can have only one heading.
+/// Groups the subcommands on the help page under several headings. clap's own list supports only one heading.
 pub fn with_headings(root: Command) -> Command {
     let header = root.get_styles().get_header();
     let literal = root.get_styles().get_literal();

@@ -12,7 +12,7 @@ use crate::commands::roles;
 use crate::failure::Failure;
 use crate::{services, terminal};
 
-/// `headwater completion SHELL`.
+/// Runs `headwater completion SHELL`, which prints a shell completion script.
 pub fn completion(command: clap::Command, shell: Shell) -> Result<ExitCode, Failure> {
     let mut text = Vec::new();
     // Complete only the names of Kafka's tools, because they parse their own options.
@@ -29,7 +29,8 @@ pub fn manual(command: clap::Command, dir: &Path) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// `headwater definitions`, which `conformance/scenarios/docs/reference.py` reads.
+/// Implements `headwater definitions`, which prints the definitions of all commands, tools, services and roles as JSON.
+/// `conformance/scenarios/docs/reference.py` reads the output.
 pub fn definitions(mut command: clap::Command) -> Result<ExitCode, Failure> {
     command.build();
     let tools: Value =

@@ -1,4 +1,5 @@
-//! Internal topics and groups in lists. A terminal shows a summary in their place; a pipe and JSON get every row.
+//! Hides internal topics and groups in list output. On a terminal they are replaced by a summary; piped and JSON output include every
+//! row.
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
@@ -58,7 +59,8 @@ impl Listing {
         }
     }
 
-    /// Adds a table row for a topic or group. An internal one gets no row unless all are to be shown; only its owner is recorded.
+    /// Adds a topic or group to the output table. If it is internal and internal entries are hidden, only records which component owns
+    /// it.
     pub fn row(&mut self, name: &str, cells: impl IntoIterator<Item = Cell>) {
         let reported = match self.kind {
             AclResourceType::Group => self.report.group_owner(name),

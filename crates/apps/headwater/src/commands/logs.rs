@@ -59,7 +59,8 @@ fn copy_as_json(file: &mut BufReader<File>, line: &mut Vec<u8>) -> io::Result<()
     Ok(())
 }
 
-/// A line of `--log-format json` stays as it is. One without a level, such as a panic's, has only a message.
+/// Converts a log line to JSON. A line that is already JSON is unchanged. A line without a log level, such as panic output, becomes an
+/// object with only a message.
 fn json_line(line: &str) -> String {
     if line.starts_with('{') && serde_json::from_str::<serde_json::Value>(line).is_ok() {
         return line.to_owned();

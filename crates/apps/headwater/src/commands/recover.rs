@@ -175,7 +175,8 @@ impl Command<'_> {
         Ok(json!({"node": id, "predates_recovery": predates, "copy": copy, "losses": losses}))
     }
 
-    /// Names the partitions that lose records when the node rejoins. An unreadable metadata log does not prevent the rejoin.
+    /// Tells the user which partitions will lose records when this node rejoins the recovered quorum. If that cannot be determined, for
+    /// example because the metadata log is unreadable, it says so and the rejoin continues.
     async fn explain_losses(&mut self, node: &StoppedNode, controller: &HostPort) -> Value {
         let losses = match node.rejoin_losses(controller).await {
             Ok(losses) => losses,

@@ -88,7 +88,7 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     report(format!("Deleted the data in {}\n", folder.display()), &folder, true)
 }
 
-/// The effect on the cluster, if `folder` is the data directory of one of several members.
+/// Builds a warning about how the reset affects the cluster, if `folder` is the data directory of a node in a multi-node cluster.
 fn member_warning(folder: &Path) -> Option<String> {
     let membership = Membership::read(folder).filter(|_| !folder.join(REMOVED_FILE).exists())?;
     let (id, others) = (membership.node_id, membership.others());

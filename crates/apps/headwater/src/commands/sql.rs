@@ -11,7 +11,7 @@ use crate::remote::servers::{self, ServerOption};
 use crate::services::{self, SqlFormat, SqlTarget};
 use crate::settings;
 
-/// The variable that `headwater run --services` sets.
+/// The environment variable with the SQL service's URL, which `headwater run --services` sets.
 const VARIABLE: &str = "KSQL_URL";
 
 /// Arguments of `sql`.
@@ -65,7 +65,8 @@ fn url_of(node: &Running) -> Option<String> {
     node.services.as_ref().map(|url| format!("{url}/sql"))
 }
 
-/// A secured node of this user is trusted by its CA and gets the credentials of its Kafka clients, unless a file is given.
+/// Determines which SQL server to connect to, and how. For a secured local node of the current user, it uses that node's CA and Kafka
+/// client credentials, unless `--command-config` is given.
 fn target(arguments: &SqlArguments) -> Result<Option<SqlTarget>, Failure> {
     let (running, file) =
         (nodes::all_running().unwrap_or_default(), arguments.server.command_config.as_deref());

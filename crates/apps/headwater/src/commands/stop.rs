@@ -58,7 +58,7 @@ pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Warns of what the stop would break. Only a user at a terminal is asked, so scripts stop the node as they always did.
+/// Warns about what stopping the node would break. Asks for confirmation only on a terminal, so that scripts are not blocked.
 fn confirm(node: &Running, is_confirmed: bool) -> Result<(), Failure> {
     let breakages = can_stop::of_local_node(node);
     for breakage in &breakages {

@@ -4,7 +4,7 @@ use headwater_tools::java::parse_date_time;
 
 use crate::failure::Failure;
 
-/// The time that a flag names, in milliseconds since 1970.
+/// Parses the value of a command-line option as a time, in milliseconds since 1970.
 pub fn of_flag(flag: &str, text: Option<&str>, now_ms: i64) -> Result<Option<i64>, Failure> {
     let Some(text) = text else { return Ok(None) };
     let expected =

@@ -1,4 +1,5 @@
-//! Kafka's tools: `headwater kafka-topics …`, the same through a link of that name, and `headwater tools`.
+//! Runs the Kafka-compatible command-line tools, either as a subcommand (`headwater kafka-topics …`) or through a symbolic link named
+//! after the tool. Also implements `headwater tools`.
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -32,7 +33,7 @@ pub enum ToolsCommand {
     },
 }
 
-/// Runs the tool that this process was called as, or that its first argument names.
+/// Runs the Kafka tool named by the executable's file name or by its first argument.
 pub fn run_by_name() -> Option<ExitCode> {
     let mut words = std::env::args_os();
     let called_as = words.next()?;
@@ -52,7 +53,7 @@ fn run(tool: &Tool, words: impl Iterator<Item = OsString>) -> ExitCode {
     ExitCode::from((code & 0xff) as u8)
 }
 
-/// `headwater tools`.
+/// Runs a subcommand of `headwater tools`.
 pub fn administer(command: &ToolsCommand) -> Result<ExitCode, Failure> {
     let mut text = String::new();
     match command {

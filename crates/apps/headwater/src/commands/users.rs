@@ -151,7 +151,7 @@ async fn delete(admin: &Admin, users: &Users, name: &str) -> Result<(), Failure>
     Ok(())
 }
 
-/// One request can change a user only once.
+/// Applies SCRAM credential changes with one request each, because a request may change a user only once.
 async fn alter(admin: &Admin, alterations: impl Iterator<Item = ScramAlteration>) -> Result<(), Failure> {
     for alteration in alterations {
         for (name, outcome) in admin.alter_user_scram_credentials(vec![alteration]).await? {

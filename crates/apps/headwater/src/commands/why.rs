@@ -1,4 +1,4 @@
-//! `headwater why`: explains a failure from a node's records of it.
+//! `headwater why`: explains why requests were denied, using the recent denials that a node has recorded.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -41,7 +41,8 @@ pub enum WhyCommand {
 /// The timeout for the node's response.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Begins the line of a node's report that has a `kafka-acls` command without an address.
+/// The prefix of the lines in a node's report of denied requests that suggest a `kafka-acls` command. The node omits the bootstrap server
+/// from that command.
 const ADVICE: &str = "  To allow it: kafka-acls ";
 
 pub fn run(arguments: &WhyArguments) -> Result<ExitCode, Failure> {
@@ -78,7 +79,8 @@ fn of_cluster(chosen: &Running) -> Result<Vec<(Option<i32>, String)>, Failure> {
         .collect())
 }
 
-/// In a report, a denial is a line followed by indented lines: its frequency, then commands. Other lines are notes.
+/// Converts a node's text report of denied requests to JSON. In the text, each denial is one line, followed by indented lines with its
+/// frequency and suggested commands. All other lines are notes.
 fn json(node_id: Option<i32>, report: &str) -> Value {
     let (mut denials, mut notes) = (Vec::new(), Vec::new());
     let mut lines = report.lines().filter(|line| !line.is_empty()).peekable();
@@ -104,8 +106,9 @@ fn report(node: &Running) -> Result<String, Failure> {
     Ok(with_whole_commands(&text, &banner::program(), node.address().as_deref()))
 }
 
-/// Completes the commands in a report so that they can be pasted. Describe on a topic is only a client's first request, so
-/// the commands for a whole consumer and a whole producer follow it.
+/// Expands the ACL suggestions in a report of denied requests into complete `kafka-acls` commands that can be pasted. For a denied
+/// Describe on a topic, which is only the first permission that a client needs, also adds commands that grant full consumer and producer
+/// access.
 fn with_whole_commands(report: &str, program: &str, address: Option<&str>) -> String {
     let tool = format!("{program} kafka-acls --bootstrap-server {}", address.unwrap_or("HOST:PORT"));
     let complete = |line: &str| {

@@ -21,7 +21,8 @@ pub fn bind(plan: &Plan, node: &mut Running) -> Result<Bound, Failure> {
     Ok(bound)
 }
 
-/// Starts the process. From now on only the supervisor writes the run file.
+/// Starts the child process for the platform services, and returns its supervisor. Afterwards only the supervisor updates the node's run
+/// file, which `headwater list` reads.
 pub fn spawn(bound: Bound, node: &Running, run_file: Option<&Arc<RunFile>>) -> Result<Supervisor, Failure> {
     let (node, run_file) = (node.clone(), run_file.map_or_else(Weak::new, Arc::downgrade));
     bound.spawn(command, move |services_pid| {
@@ -39,7 +40,8 @@ fn command() -> Command {
     command
 }
 
-/// Stops the process. A thread waits for it, because the node has to keep serving while the services finish their work.
+/// Stops the child process that runs the HTTP services. The blocking wait runs on a separate thread, because the node must keep serving
+/// requests while the services shut down.
 pub async fn stop(supervisor: Option<Supervisor>) {
     let Some(supervisor) = supervisor else { return };
     let (stopped, wait) = oneshot::channel::<()>();

@@ -14,7 +14,7 @@ use crate::data_directory::LIBRDKAFKA_FILE;
 use crate::failure::Failure;
 use crate::services;
 
-/// Shells report a command that a signal ended with this exit code plus the signal's number.
+/// The base exit code for a command that was killed by a signal. As in shells, the signal's number is added to it.
 const SIGNALLED: i32 = 128;
 
 /// A command, with the environment variables that pass the node's address to it.

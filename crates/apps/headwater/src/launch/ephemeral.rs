@@ -12,7 +12,7 @@ use crate::failure::Failure;
 use crate::launch::port_file::PortFile;
 use crate::{services, storage};
 
-/// The name prefix of temporary data directories. No other directory is deleted.
+/// The name prefix of temporary data directories. Cleanup deletes only directories with this prefix.
 const PREFIX: &str = "headwater-";
 
 /// The limit for reading from the pipe, which carries only the port file's identity and path.
@@ -30,7 +30,7 @@ pub struct Ephemeral {
 }
 
 impl Ephemeral {
-    /// Deletes the directory on drop, or after this process has exited.
+    /// Creates a guard that deletes the directory at `path` when the guard is dropped, or after this process has exited.
     pub fn at(path: PathBuf) -> Result<Self, Failure> {
         let path = std::path::absolute(&path).map_err(|error| Failure::about(path.display(), error))?;
         headwater_runtime::os::allow_volatile_syncs();

@@ -4,9 +4,9 @@
 use std::io::{self, Write as _};
 use std::process::{Child, Command, Stdio};
 
-/// Set for a child process that has overrides on its standard input.
+/// The environment variable that tells a child process to read setting overrides from its standard input.
 const VARIABLE: &str = "HEADWATER_OVERRIDES_ON_INPUT";
-/// Terminates the list, so that a node never starts with only some of its overrides.
+/// The end marker of the list of configuration overrides passed to a node. It ensures that a node never starts with a truncated list.
 const END: &str = "end";
 
 /// Starts a process and sends it the `KEY=VALUE` pairs, separated by NUL, which command-line arguments cannot contain.

@@ -48,7 +48,7 @@ pub struct Ready<'a> {
     pub banner: bool,
     /// This start has created the node's cluster.
     pub is_new_cluster: bool,
-    /// A listener for clients on 127.0.0.1 also binds `::1`.
+    /// Whether a client listener on 127.0.0.1 also binds the IPv6 loopback address `::1`.
     pub ipv6_loopback: bool,
     /// Whether the node belongs to the process that started it, such as a test.
     pub owned: bool,
@@ -225,7 +225,8 @@ fn log_file() -> Option<String> {
     path.to_str().map(str::to_owned)
 }
 
-/// Writes the run file. A failure is only a warning, unless another process waits for the file.
+/// Writes the run file, through which `headwater list` and `headwater stop` find this node. A failure is only a warning, unless another
+/// process is waiting for the file.
 fn run_file(this: &Running, ready: &Ready<'_>) -> Result<Option<RunFile>, Failure> {
     match RunFile::of_this_user(this) {
         Ok(file) => Ok(Some(file)),

@@ -42,7 +42,8 @@ impl PortFile {
     pub fn write(path: &Path, port: u16) -> Result<Self, Failure> {
         let failed = |error| Failure::about(path.display(), error);
         let path = std::path::absolute(path).map_err(failed)?;
-        // The temporary name has the full name and the pid, because `port.1` and `port.2` may be written concurrently.
+        // Name the temporary file after the full file name and the pid, because files such as `port.1` and `port.2` may be written
+        // concurrently.
         let mut temporary = path.clone().into_os_string();
         temporary.push(format!(".{}.tmp", std::process::id()));
         fs::write(&temporary, format!("{port}\n")).map_err(failed)?;

@@ -22,8 +22,8 @@ pub fn choose_in_cluster(wanted: Option<&str>, command: &str) -> Result<Running,
     }
 }
 
-/// Finds a cluster's node among those that this user has started with `start`. Other nodes are ignored, because unrelated clusters may
-/// have the same configured cluster id.
+/// Finds a running node by cluster id and node id, among those that this user started with `headwater start`. Nodes started in other ways
+/// are ignored, because unrelated clusters may have the same configured cluster id.
 pub fn member(cluster_id: &str, node_id: i32) -> Option<Running> {
     let own = run_files::folder().and_then(|folder| run_files::running(&folder)).ok()?;
     own.into_iter().find(|node| {

@@ -1,4 +1,4 @@
-//! The registry of the nodes that run: a file for each, and how a command chooses and stops one.
+//! Tracks the nodes that are running on this machine, with one run file for each, and lets commands select and stop a node.
 
 mod choice;
 mod run_files;

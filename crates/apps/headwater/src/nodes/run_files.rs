@@ -60,7 +60,7 @@ impl Running {
         process_start_time(self.pid).is_some_and(|started| started == self.started)
     }
 
-    /// Whether clients are served.
+    /// Whether the node has finished starting and serves clients.
     pub fn is_ready(&self) -> bool {
         !self.cluster_id.is_empty()
     }

@@ -4,7 +4,7 @@ use headwater_tools::table::{Screen, Table};
 
 use super::run_files::Running;
 
-/// The nodes, a line each.
+/// Formats the running nodes as a table with one line per node.
 pub fn table(nodes: &[Running]) -> String {
     // The data directories are the last column, because paths can contain spaces.
     let mut table = Table::new(&["PORT", "STATE", "PROCESS", "SERVICES", "DATA"]);

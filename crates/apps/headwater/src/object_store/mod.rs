@@ -26,7 +26,8 @@ const ROOT: &str = "storage.root";
 const BUCKET: &str = "storage.s3.bucket.name";
 const KEY_PREFIX: &str = "key.prefix";
 
-/// The store of a broker with tiered storage. It is not accessed, so its outage does not prevent the start.
+/// Creates the object store client for tiered storage; `None` unless this node is a broker with tiered storage enabled. It sends no
+/// request, so an outage of the store does not prevent startup.
 pub fn open(runtime: &Runtime, config: &NodeConfig) -> Result<Option<Arc<dyn ObjectStore>>, Failure> {
     if !config.roles.broker || !config.remote_log().is_enabled {
         return Ok(None);
@@ -42,7 +43,7 @@ pub fn open(runtime: &Runtime, config: &NodeConfig) -> Result<Option<Arc<dyn Obj
     }
 }
 
-/// The store at a location, for a command. `overrides` are node settings as `NAME=VALUE`.
+/// Opens the object store at `location` for a CLI command. `overrides` are node settings as `NAME=VALUE`.
 pub fn open_location(
     runtime: &Runtime,
     location: &str,

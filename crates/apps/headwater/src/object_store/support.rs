@@ -22,7 +22,8 @@ const USED: &[&str] = &[
     "storage.aws.ssl.",
 ];
 
-/// Settings that only tune the plugin's implementation, or that `check` accepts with harmless values.
+/// The settings of Aiven's tiered storage plugin that are ignored: those that only tune its implementation, and those that `check`
+/// accepts only with harmless values.
 const IGNORED: &[&str] = &[
     "chunk.size",
     "compression.",
@@ -36,7 +37,8 @@ const IGNORED: &[&str] = &[
     "storage.s3.multipart.upload.part.size",
 ];
 
-/// Returns a warning if the setting has no effect, and an error if it is refused.
+/// Checks whether an object store setting is supported. Returns a warning if it is accepted but has no effect, and an error if it is
+/// rejected.
 pub(super) fn check(name: &str, value: &str) -> Result<Option<&'static str>, &'static str> {
     let is = |expected: &str| value.eq_ignore_ascii_case(expected);
     let matches = |known: &&str| name == *known || (known.ends_with('.') && name.starts_with(*known));
@@ -63,7 +65,7 @@ pub(super) fn check(name: &str, value: &str) -> Result<Option<&'static str>, &'s
     }
 }
 
-/// Refuses a prefix that a file system or the S3 client would change.
+/// Rejects an object key prefix that a file system or the S3 client would not use literally, such as one containing `//` or `../`.
 pub(super) fn check_prefix(prefix: &str) -> Result<(), &'static str> {
     if prefix.contains(char::is_control)
         || prefix.rsplit('/').skip(1).any(|name| matches!(name, "" | "." | ".."))

@@ -8,7 +8,7 @@ use super::servers::{ServerOption, ask};
 use super::watch::Watch;
 use crate::failure::Failure;
 
-/// The isolation level with which end offsets include uncommitted records.
+/// The isolation level `read_uncommitted`, used to list end offsets that include the records of open transactions.
 pub const READ_ALL: IsolationLevel = IsolationLevel::ReadUncommitted;
 
 /// The error message for a failed operation on a topic.

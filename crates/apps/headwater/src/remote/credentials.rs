@@ -18,7 +18,8 @@ pub fn of(file: Option<&Path>, servers: &str) -> Result<Properties, Failure> {
     settings::read_client(&file)
 }
 
-/// The client properties file of this user's secured node that listens at one of the comma-separated `servers`.
+/// Finds a running local node that listens at one of the comma-separated `servers`, and returns the path of the client properties file
+/// for authenticating to it, if it has one.
 pub fn file_for(servers: &str) -> Option<String> {
     servers.split(',').find_map(|address| node_at(address.trim())?.client_config)
 }

@@ -42,7 +42,8 @@ impl<'a> Endpoint<'a> {
         format!("http{}://{}/metrics", if self.is_encrypted { "s" } else { "" }, self.address)
     }
 
-    /// The data directory of this user's secured node that serves this endpoint.
+    /// Finds the data directory of the local node that serves this metrics endpoint; `None` if there is no such node or it does not
+    /// require authentication.
     fn secured_folder(self) -> Option<PathBuf> {
         let is_here =
             |node: &nodes::Running| node.metrics.as_deref().is_some_and(|it| Endpoint::parse(it) == self);
@@ -69,8 +70,8 @@ pub fn connect(address: &str, timeout: Duration) -> Result<TcpStream, Failure> {
     outcome
 }
 
-/// Reads a path of a node's metrics endpoint. The token and the CA come from this user's secured node at that address, or else from the
-/// environment.
+/// Requests `path` from a node's metrics endpoint. If the current user runs a secured node at that address, its access token and CA
+/// certificate are used; otherwise they come from environment variables.
 pub fn read(metrics: &str, path: &str, timeout: Duration) -> Result<String, Failure> {
     let endpoint = Endpoint::parse(metrics);
     let (address, folder) = (endpoint.address, endpoint.secured_folder());

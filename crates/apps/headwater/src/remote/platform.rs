@@ -14,7 +14,7 @@ use crate::failure::Failure;
 use crate::nodes::{self, Running};
 use crate::settings;
 
-/// Longer than a host waits for its services.
+/// The timeout for requesting a service host's status report. It is longer than the host itself waits for its services' reports.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 /// The default port of the services.
 const DEFAULT_PORT: u16 = 9021;
@@ -27,7 +27,8 @@ pub struct ServicesOption {
     pub services_url: Vec<String>,
 }
 
-/// The HTTP client would default to `http://`, and send the user's Kafka password unencrypted.
+/// Rejects a URL that does not start with `https://` or `http://`. The HTTP client would otherwise default to `http://` and send the
+/// user's Kafka password unencrypted.
 fn require_scheme(url: &str) -> Result<String, &'static str> {
     match url.split_once("://") {
         Some(("https" | "http", _)) => Ok(url.to_owned()),
@@ -58,7 +59,8 @@ pub struct Platform {
 }
 
 impl ServicesOption {
-    /// `file` is `--command-config`. Without it, a node of this machine is asked with its own client properties.
+    /// Returns the connection details for this cluster's HTTP services. `file` is the client properties file from `--command-config`;
+    /// without it, the services of a node on this machine are accessed with that node's own client properties.
     pub fn of_cluster(&self, cluster_id: &str, file: Option<&Path>) -> Sources {
         let mut local = nodes::all_running().unwrap_or_default();
         local.retain(|node| node.is_ready() && node.cluster_id == cluster_id);
@@ -90,7 +92,8 @@ impl Sources {
         self.0.is_empty()
     }
 
-    /// The default port on the host of each broker. `given` are the Kafka client's properties, and `file` is `--command-config`.
+    /// Discovers the cluster's brokers, and assumes that the platform services listen at their default port on each broker's host.
+    /// `given` holds the Kafka client properties, and `file` is the `--command-config` file.
     pub async fn at_brokers(
         runtime: &Runtime,
         given: &Properties,
@@ -109,7 +112,8 @@ impl Sources {
         ))
     }
 
-    /// Blocks until all processes have responded or timed out.
+    /// Requests the platform status report from all service processes in parallel, and merges the results. Blocks until each has
+    /// responded or timed out.
     pub fn read(&self, timeout: Duration) -> Platform {
         let mut platform = Platform::default();
         std::thread::scope(|scope| {
@@ -144,7 +148,8 @@ impl Sources {
 }
 
 impl Source {
-    /// Without TLS the process cannot be verified, so it gets no credentials.
+    /// Builds the address of the services on a broker's host, at their default port. Credentials are sent there only over TLS, because
+    /// the server's identity cannot be verified otherwise.
     fn at_broker(host: &str, protocol: &str, cluster_id: &str, file: Option<&Path>) -> Self {
         let has_tls = protocol.trim().to_ascii_uppercase().ends_with("SSL");
         let scheme = if has_tls { "https" } else { "http" };
@@ -161,8 +166,8 @@ impl Source {
         let mut properties =
             self.client_file.as_deref().map(settings::read_client).transpose()?.unwrap_or_default();
         if self.expected_cluster.is_some() {
-            // Ignore the `schema.registry.` settings: the services' certificate must have the broker's host name, and a CA that the Kafka
-            // client trusts.
+            // Drop the `schema.registry.` overrides, so that the HTTP services are verified with the Kafka client's TLS settings: their
+            // certificate must match the broker's host name and come from a CA that the Kafka client trusts.
             properties.retain(|name, _| !name.starts_with("schema.registry."));
         }
         let has_password = properties.get("sasl.jaas.config").is_some_and(|it| it.contains("password"));

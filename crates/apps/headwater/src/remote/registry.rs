@@ -12,9 +12,9 @@ use crate::nodes::{self, Running};
 use crate::settings;
 
 pub const URL_SETTING: &str = "schema.registry.url";
-/// The variable that `headwater run` sets.
+/// The environment variable with the schema registry's URL. `headwater run` sets it.
 const VARIABLE: &str = "SCHEMA_REGISTRY_URL";
-/// The settings of a client's file that are for the registry and not for the brokers.
+/// The prefixes of the settings in a client properties file that configure the Schema Registry client rather than the Kafka client.
 const SETTING_PREFIXES: [&str; 3] = ["schema.registry.", "basic.auth.", "bearer.auth."];
 
 /// Which registry is asked.
@@ -33,7 +33,7 @@ impl From<headwater_serdes::Error> for Failure {
 }
 
 impl RegistryOption {
-    /// The registry of the cluster that `server` names, if one is known.
+    /// Creates a client for the schema registry of the cluster that `server` selects; `None` if no registry is known.
     pub fn find(&self, server: &ServerOption) -> Result<Option<RegistryClient>, Failure> {
         let file = server.command_config.as_deref();
         let mut properties = file.map(settings::read_client).transpose()?.unwrap_or_default();
@@ -51,8 +51,8 @@ impl RegistryOption {
     }
 }
 
-/// The registry that `properties` or the environment name, or else that of a node of this user: one in the cluster of
-/// `servers`, or without them in the only cluster.
+/// Creates a client for the schema registry whose URL is in `properties` or the environment. Otherwise uses the registry of one of this
+/// user's running nodes, from the cluster of `servers` or, if none are given, from the only running cluster.
 pub fn find(
     mut properties: Properties,
     servers: Option<&[String]>,
@@ -85,8 +85,8 @@ fn url_of(node: &Running) -> Option<String> {
     node.services.as_ref().map(|url| format!("{url}/registry"))
 }
 
-/// The registry of a secured node of this user has the node's CA and takes the credentials of its Kafka clients. Those
-/// of the user's own properties come first.
+/// Configures the registry client for a secured local node, using the CA and SASL credentials in that node's client properties file.
+/// Values already in `properties` take precedence.
 pub(super) fn inherit_credentials(properties: &mut Properties, node_file: &Path) -> Result<(), Failure> {
     let of_node = settings::read_client(node_file)?;
     inherit_truststore(properties, &of_node);
@@ -99,7 +99,7 @@ pub(super) fn inherit_credentials(properties: &mut Properties, node_file: &Path)
     Ok(())
 }
 
-/// Trusts the CAs of a Kafka client, unless the registry has its own truststore.
+/// Copies the Kafka client's trust store settings to the schema registry client, unless that has its own.
 pub(super) fn inherit_truststore(properties: &mut Properties, of_client: &Properties) {
     if !properties.keys().any(|key| key.starts_with("schema.registry.ssl.truststore.")) {
         let trusted = of_client.iter().filter(|(key, _)| key.starts_with("ssl.truststore."));

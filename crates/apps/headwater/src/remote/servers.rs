@@ -35,12 +35,13 @@ const DEFAULT_SERVER: &str = "localhost:9092";
 /// Kafka's default port.
 const DEFAULT_PORT: u16 = 9092;
 const SETTING: &str = "bootstrap.servers";
-/// The variable that `headwater run` sets.
+/// The environment variable in which `headwater run` passes the bootstrap servers to its child command.
 const VARIABLE: &str = "BOOTSTRAP_SERVERS";
 /// How long a broker may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Runs requests against a cluster. It fails at once if all brokers refuse connections, where a client would retry for a minute.
+/// Runs a function that sends requests to a cluster. Fails immediately if all bootstrap servers refuse connections, because the client
+/// would otherwise retry for a minute.
 pub fn ask<T, F: Future<Output = Result<T, Failure>>>(
     server: &ServerOption,
     question: impl FnOnce(Runtime, Properties) -> F,
@@ -56,7 +57,7 @@ pub fn ask<T, F: Future<Output = Result<T, Failure>>>(
     headwater_client::run(|runtime| question(runtime, given))
 }
 
-/// The properties of a client, for a command that waits for brokers that are down.
+/// Builds the Kafka client properties without checking that a broker is reachable, for commands that wait for brokers to come up.
 pub fn client_properties(server: &ServerOption) -> Result<Properties, Failure> {
     properties_for(server, &addresses(server)?)
 }
@@ -73,7 +74,7 @@ fn properties_for(server: &ServerOption, servers: &[String]) -> Result<Propertie
     Ok(given)
 }
 
-/// The first of at least one address that accepts a connection, or the error of the first.
+/// Returns the first of `servers` that accepts a connection. If none does, returns the first server's error. `servers` must not be empty.
 pub fn first_reachable(servers: &[String], timeout: Duration) -> Result<&str, Failure> {
     let mut refused = None;
     for server in servers {

@@ -6,7 +6,8 @@ use headwater_tools::diagnosis::{Cause, Topics, Watchdog};
 
 use crate::failure::Failure;
 
-/// If the user sets one of these timeouts, a stuck command only warns and keeps waiting.
+/// The client timeout settings. If the user sets any of them, a command that makes no progress prints a warning and keeps waiting instead
+/// of failing.
 const TIMEOUT_SETTINGS: [&str; 3] = ["default.api.timeout.ms", "delivery.timeout.ms", "max.block.ms"];
 
 pub struct Watch {
@@ -32,14 +33,15 @@ impl Watch {
         Self { watchdog: self.watchdog.of_producer(producer), ..self }
     }
 
-    /// Runs `work` until it ends, or is stuck for a known cause.
+    /// Runs `work` under a watchdog. If it stalls for a cause that the watchdog can diagnose, fails with that cause, or only prints a
+    /// warning if `only_warns` is set.
     pub async fn run<T>(&self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
         if self.only_warns {
             return self.watchdog.warn_if_stuck(work, |_| true).await;
         }
         match self.watchdog.abort_if_stuck(work).await? {
-            // On REQUEST_TIMED_OUT, check the cluster for the cause: a controller that has just lost its majority fails its pending
-            // requests before the watchdog has a result.
+            // On REQUEST_TIMED_OUT, check the cluster for the cause. A controller that has just lost its majority fails its pending
+            // requests before the background check for stalled requests has found the cause.
             Err(failure) if failure.0.contains(ErrorCode::RequestTimedOut.message()) => {
                 self.check().await.map_err(|cause| Failure(format!("{failure}\n{cause}")))?;
                 Err(failure)
@@ -48,7 +50,7 @@ impl Watch {
         }
     }
 
-    /// Fails if the cluster has a fault now.
+    /// Diagnoses the cluster once, and returns an error that describes the problem if one is found.
     pub async fn check(&self) -> Result<(), Failure> {
         self.watchdog.diagnose().await.map_or(Ok(()), |cause| Err(cause.into()))
     }

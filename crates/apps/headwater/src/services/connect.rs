@@ -24,7 +24,7 @@ pub(super) fn control_log() {
     });
 }
 
-/// Runs a worker until a signal: a standalone one with these connector files, or without them a distributed one.
+/// Runs a Connect worker until a signal stops it: in standalone mode if `connector_files` is given, otherwise in distributed mode.
 pub fn run_connect_worker(file: Properties, connector_files: Option<&[String]>) -> Result<(), Failure> {
     control_log();
     let outcome = match connector_files {
@@ -37,7 +37,7 @@ pub fn run_connect_worker(file: Properties, connector_files: Option<&[String]>) 
     outcome.map_err(Failure)
 }
 
-/// A connector's JSON or properties file as a body for `POST /connectors`.
+/// Reads a connector's JSON or properties file and converts it to a request body for `POST /connectors`.
 pub fn read_connector_file(file: &Path) -> Result<String, Failure> {
     connector(file).map(|connector| connector.to_json())
 }

@@ -5,7 +5,8 @@ use headwater_demo::{Addresses, DATABASE_PATH, DEAD_LETTER_TOPIC, Demo};
 use super::DemoFacts;
 use crate::failure::Failure;
 
-/// Runs until an application fails or the future is dropped. `announce` is called when there are results to see.
+/// Runs the demo's applications until one fails or the future is dropped. `announce` is called once they have produced their first
+/// results.
 pub async fn run_demo(
     broker: String,
     services: String,

@@ -1,4 +1,4 @@
-//! `headwater mirror --exact`: its reports, and the switch-over.
+//! The `headwater mirror --exact` command: reports the mirror's status, and performs the cutover to the target cluster.
 
 use std::ops::ControlFlow;
 use std::time::Instant;

@@ -44,7 +44,7 @@ fn warn_of_unknown_keys(config: &Config) {
     }
 }
 
-/// The environment variables that name the services, with their values for a node whose services are at `url`.
+/// Returns the environment variable for each service's URL, such as `SCHEMA_REGISTRY_URL`, with its value for the base URL `url`.
 pub fn url_variables(url: &str) -> Vec<(&'static str, String)> {
     table().iter().filter_map(|row| Some((row.url_variable?, format!("{url}{}", row.prefix)))).collect()
 }
@@ -53,14 +53,15 @@ pub(super) fn check(plan: &Plan) -> Result<(), Failure> {
     read(plan, &[]).map(|config| warn_of_unknown_keys(&config))
 }
 
-/// The services of a node, with their sockets bound and their process not started.
+/// A node's HTTP services after their listening sockets have been bound, but before their process has started.
 pub struct Bound {
     config: Config,
     listeners: Listeners,
 }
 
 impl Bound {
-    /// Binds the sockets, and fails early on errors that would make every child process fail.
+    /// Validates the services' configuration and binds their sockets. This fails early on errors that would otherwise recur at every
+    /// start of the services' child process.
     pub fn new(plan: &Plan) -> Result<Self, Failure> {
         let config = read(plan, &[])?;
         config.check_files()?;
@@ -71,7 +72,7 @@ impl Bound {
         self.listeners.url(&self.config)
     }
 
-    /// Starts the process and keeps it running; see [`Supervisor::start`].
+    /// Starts the child process for the platform services and keeps it running; see [`Supervisor::start`].
     pub fn spawn(
         self,
         command: fn() -> Command,
@@ -103,7 +104,7 @@ pub fn run_child() -> Result<(), Failure> {
     Ok(headwater_host::run_child(&table())?)
 }
 
-/// Deletes the services' state in their directory, and no file of the user's.
+/// Deletes the platform services' state files from `directory`. Files that the user has put there are kept.
 pub fn delete_state(directory: &Path) -> io::Result<()> {
     headwater_host::delete_state(directory)
 }

@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::failure::Failure;
 use crate::terminal::{self, OutputFormat};
 
-/// The least time between two reports in which only the counts differ.
+/// The minimum interval between two mirroring progress reports that differ only in their counts.
 pub(super) const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// `--until-ready` fails after this many consecutive status checks that report a problem needing user action. One check is not enough,
 /// because it is not an atomic snapshot.
@@ -78,7 +78,8 @@ fn refusal(status: &Status) -> String {
     lines.join("\n")
 }
 
-/// Runs `--verify`, and unless that fails, `--apply-settings`.
+/// Runs the final steps of a migration: compares the clusters (`--verify`) and, unless that fails, applies the topic settings to the
+/// target cluster (`--apply-settings`).
 pub fn finish_mirror(
     source: Properties,
     target: Properties,

@@ -1,4 +1,4 @@
-//! The services that this binary has, and the settings with which they run. `headwater-host` does the work.
+//! Defines the services included in this binary, and the settings with which they run. The `headwater-host` crate runs them.
 //!
 //! This is the only source file that names the feature `services`. Without it the binary compiles no service.
 
@@ -40,7 +40,7 @@ pub use hosted::*;
 
 use crate::failure::Failure;
 
-/// The host's settings that commands read or set.
+/// The names of the service host's settings that CLI commands read or set.
 pub const LISTENER: &str = "headwater.services.listener";
 pub const ADVERTISED_LISTENER: &str = "headwater.services.advertised.listener";
 pub const USUAL_PORTS: &str = "headwater.services.usual.ports";
@@ -49,7 +49,7 @@ pub const DIRECTORY: &str = "headwater.services.dir";
 pub const COMMAND_CONFIG: &str = "headwater.services.command.config";
 pub const RESUME_INTERVAL: &str = "headwater.services.resume.interval.ms";
 
-/// The directory that has the connectors' default directory for files.
+/// The setting for the parent directory of `connect-files`, the default directory for connectors' files.
 pub const FILES_PARENT: &str = "headwater.connect.files.parent";
 /// The directories that no connector may use.
 const DENIED_PATHS: &str = "headwater.connect.denied.paths";
@@ -101,7 +101,7 @@ impl Plan {
         }
     }
 
-    /// Validates the plan, and returns it if the node is to run the services.
+    /// Validates the services' configuration, and returns it if the services should run alongside this node.
     pub fn beside(mut self, node: &NodeConfig, demand: Demand) -> Result<Option<Self>, Failure> {
         let demand = match self.get(LISTENER) {
             Some(listener) if listener.eq_ignore_ascii_case(OFF) => {
@@ -130,7 +130,8 @@ impl Plan {
         }
     }
 
-    /// Why this node cannot run services. They connect to its first listener for clients.
+    /// Returns the reason why this node cannot run services, if there is one. The services must be able to connect to its first client
+    /// listener.
     fn obstacle(&self, node: &NodeConfig) -> Option<String> {
         let listeners = &node.listeners;
         match listeners.bound.iter().find(|listener| !listeners.controller_names.contains(&listener.name)) {
@@ -148,7 +149,7 @@ impl Plan {
     }
 }
 
-/// The node's settings that are the defaults of its services' settings.
+/// Pairs of a node setting and the services setting that takes its default from it.
 const INHERITED: [(&str, &str); 4] = [
     ("headwater.audit.enable", "headwater.services.audit.enable"),
     ("headwater.audit.max.events.per.second", "headwater.services.audit.max.events.per.second"),
@@ -156,7 +157,8 @@ const INHERITED: [(&str, &str); 4] = [
     ("sasl.oauthbearer.sub.claim.name", "headwater.services.bearer.sub.claim.name"),
 ];
 
-/// The default directory of services that run without a node. It has the port, so that instances on one machine do not share state.
+/// Returns the default state directory for services that run without a node. Its name includes the port, so that instances on one machine
+/// do not share state.
 pub fn directory_of_port(port: u16) -> Option<String> {
     let directory =
         crate::data_directory::choose(None).ok()?.with_file_name(format!("headwater-{port}.services"));
@@ -187,7 +189,7 @@ pub enum SqlFormat {
     Csv,
 }
 
-/// A file of SQL statements, of at most the size that a request has by default.
+/// Reads a file of SQL statements. The file may be at most 8 MiB, the default size limit of a request.
 pub fn read_sql_script(file: &Path) -> Result<String, Failure> {
     crate::schema_file::read_text_within(file, "a script", 8 << 20)
 }
@@ -202,7 +204,8 @@ pub enum Demand {
     Asked,
 }
 
-/// `DIR.services`. It is not inside the log directory, where Kafka refuses directories that are not partitions.
+/// Returns the platform services' state directory, which is the log directory's path plus `.services`. It cannot be inside the log
+/// directory, because Kafka rejects subdirectories that are not partitions.
 pub fn directory_beside(log_directory: &Path) -> PathBuf {
     // Canonicalize the log directory's path, so that `headwater reset` derives the same services directory however the path was written.
     let whole = log_directory.canonicalize().or_else(|_| std::path::absolute(log_directory));

@@ -65,7 +65,8 @@ pub fn protect(settings: &Properties, node: &mut Properties) {
     }
 }
 
-/// The non-default resource names that the services use with these settings, as `headwater.acl.protected.*` lists.
+/// Builds the `headwater.acl.protected.*` settings that list the services' resources, such as internal topics, to which `settings` gives
+/// non-default names.
 pub fn configured_names(settings: &Properties) -> Properties {
     let mut lists = Properties::new();
     for (kind, setting) in ProtectedResources::SETTINGS {
@@ -86,7 +87,7 @@ pub fn add_names(settings: &mut Properties, setting: &str, names: &str) {
     *list = Vec::from_iter(BTreeSet::from_iter(names)).join(",");
 }
 
-/// Finds the owners of internal topics or groups by their default names.
+/// Identifies which service owns an internal topic or group, based on the services' default topic and group names.
 pub struct Owners(Vec<(&'static str, NameList)>);
 
 impl Owners {
@@ -95,7 +96,8 @@ impl Owners {
             let service = row.setting.split('.').nth(1).unwrap_or_default();
             (service, NameList::parse(&row.names(kind, &Properties::new()).join(",")))
         };
-        // Users write the redrive ledger topic with their own credentials, so it is listed as internal but is not protected.
+        // List the topic that tracks redriven dead letters as internal, but do not restrict access to it: users write it with their own
+        // credentials.
         let redrive = ("redrive", NameList::parse(headwater_redrive::LEDGER_TOPIC));
         let tiers = ("tiered storage", NameList::parse(headwater_base::config::remote::METADATA_TOPIC));
         Self(ROWS.iter().map(owned).chain([redrive, tiers]).collect())

@@ -27,7 +27,8 @@ static CONNECT: Service = Service {
     ..headwater_connect::CONNECT
 };
 
-/// The metrics endpoints of this user's running nodes of a cluster, as `status` finds them.
+/// Returns the metrics endpoints of the cluster's nodes that the current user runs on this machine. `headwater status` finds nodes in the
+/// same way.
 fn local_nodes(cluster_id: &str) -> Vec<MetricsEndpoint> {
     let endpoint = |node: nodes::Running| {
         let token_file = node.client_config.map(|file| Path::new(&file).with_file_name(METRICS_TOKEN_FILE));

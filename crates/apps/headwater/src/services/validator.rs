@@ -142,8 +142,8 @@ impl Check<'_> {
     fn part(&mut self, is_key: bool, data: &[u8], record: &Record<'_>) -> Result<(), Violation> {
         let name = if is_key { KEY_ID_HEADER } else { VALUE_ID_HEADER };
         let header = record.headers().filter(|it| it.key == name.as_bytes()).last().and_then(|it| it.value);
-        // Look up the record's schema id prefix among those already accepted. None of them starts with another, so only the greatest one
-        // that sorts at or before these bytes can match.
+        // Check whether the schema id header, or else the key or value, starts with an encoded schema id that was already accepted. No
+        // accepted id is a prefix of another, so only the last one that sorts at or before these bytes can match.
         let framed = header.unwrap_or(data);
         let up_to_it = (Bound::Unbounded, Bound::Included(framed));
         let known = self.accepted[usize::from(is_key)].range::<[u8], _>(up_to_it).next_back();
@@ -179,8 +179,8 @@ impl Check<'_> {
             .first()
             .ok_or_else(|| Violation::Unregistered(format!("schema {id} is not registered")))?;
         let open = |entry: &Entry| self.validator.codec(&self.registry, entry)?.open(frame).map_err(invalid);
-        // Determine the subject without compiling the schema, unless the subject is derived from the schema's record name. An error could
-        // otherwise reveal the fields of another topic's schema.
+        // Determine the subject before compiling the schema, because a compile error could reveal the fields of another topic's schema.
+        // Compile first only if the subject is derived from the schema's record name.
         let unnamed = || Violation::Invalid(format!("schema {id} has no name from which to make a subject"));
         let subject = match known_subject {
             Some(subject) => subject,

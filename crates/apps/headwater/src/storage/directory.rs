@@ -25,7 +25,7 @@ pub struct MetaProperties {
 }
 
 impl MetaProperties {
-    /// Parses the entries, with Kafka's error messages.
+    /// Parses the entries of `meta.properties`. The error messages are the same as Kafka's.
     fn of(entries: &BTreeMap<String, String>) -> Result<Self, String> {
         let number = |key: &str| match entries.get(key) {
             None => Err(format!("Failed to find {key}")),

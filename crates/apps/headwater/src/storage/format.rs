@@ -98,7 +98,8 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
             DirectoryState::Unreadable => unreadable.push(directory),
         }
     }
-    // Kafka reports the first directory of a `HashMap` that is copied from a sorted map. Reproduce that map's capacity and order.
+    // If several directories are already formatted, Kafka's error names the first in Java `HashMap` order. Reproduce that map's capacity
+    // and insertion order to name the same one.
     formatted.sort();
     let capacity = formatted.len() * 4 / 3 + 1;
     let formatted = hash_order_sized(formatted, capacity, |directory| string_hash(directory));
@@ -208,7 +209,7 @@ fn configs(plan: &Plan) -> Vec<ConfigRecord> {
     plan.cluster_level.iter().map(record).collect()
 }
 
-/// The records in the format of Java's `toString`, without the stored SCRAM secrets.
+/// Formats the bootstrap metadata records as Java's `toString` does, omitting the SCRAM secrets.
 fn shown(levels: &[FeatureLevelRecord], configs: &[ConfigRecord], plan: &Plan) -> String {
     let levels = levels
         .iter()

@@ -14,7 +14,8 @@ use headwater_records::{BatchView, Scratch, batches};
 
 use super::read_meta_properties;
 
-/// `cluster remove` writes this file into the data directory of a node that it has stopped.
+/// The marker file that shows that a node was removed from its cluster. `cluster remove` writes it into the node's data directory after
+/// stopping the node.
 pub const REMOVED_FILE: &str = ".headwater_removed";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,7 +31,8 @@ pub struct Membership {
 }
 
 impl Membership {
-    /// Reads the newest snapshot and the log. Returns `None` if the directory is not formatted, and skips what is unreadable.
+    /// Reads the cluster membership from a directory's newest metadata snapshot and its metadata log, skipping unreadable data. Returns
+    /// `None` if the directory is not formatted.
     pub fn read(directory: &Path) -> Option<Self> {
         let node_id = read_meta_properties(directory).ok()??.node_id?;
         let mut membership = Self { node_id, ..Self::default() };
@@ -94,7 +96,8 @@ impl Membership {
     }
 }
 
-/// The files with an extension, oldest first: their names begin with a zero-padded offset.
+/// Lists the files in `directory` that have this extension, oldest first. Sorting by name gives that order, because each name begins with
+/// a zero-padded offset.
 fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut files: Vec<PathBuf> =

@@ -52,7 +52,7 @@ pub fn start(filter: Option<&str>, default: &str, format: LogFormat) -> Result<(
     }
 }
 
-/// The arguments with which a child process logs as this one did at its start.
+/// Returns the command-line arguments that give a child process the logging configuration with which this process started.
 pub fn arguments() -> &'static [String] {
     RUNNING.get().map_or(&[], |running| &running.arguments)
 }
@@ -61,7 +61,7 @@ pub fn arguments() -> &'static [String] {
 struct OneLine;
 
 impl Write for OneLine {
-    /// Takes whole events: the subscriber writes each in one go.
+    /// Writes one log event to standard error as a single line. The tracing subscriber passes each event in one call.
     fn write(&mut self, event: &[u8]) -> io::Result<usize> {
         io::stderr().lock().write_all(&one_line(event))?;
         Ok(event.len())
@@ -108,7 +108,7 @@ fn install<S: Subscriber + Send + Sync + 'static>(
     Ok(())
 }
 
-/// Lets a node's administrators change what is logged.
+/// Connects the process's log filter to the node's dynamic log levels, so that administrators can change them at runtime.
 pub fn attach(loggers: &Loggers) {
     let Some(running) = RUNNING.get() else { return };
     loggers.attach(levels(&running.targets), |levels| (running.change)(targets(levels)));

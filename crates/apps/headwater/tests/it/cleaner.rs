@@ -21,7 +21,7 @@ fn fill(client: &mut Client, topic: &str, batches: usize) {
     }
 }
 
-/// A cleaner that begins at once and takes some seconds for the logs of these tests.
+/// Settings that make the log cleaner start immediately, and throttle it so that compacting a test log takes several seconds.
 const SLOW: [&str; 2] = ["log.cleaner.backoff.ms=10", "log.cleaner.io.max.bytes.per.second=200000"];
 
 #[test]

@@ -28,7 +28,7 @@ pub struct Client {
     correlation_id: i32,
 }
 
-/// A frame with its length.
+/// Encodes a request, including its header and length prefix.
 pub fn frame(key: ApiKey, version: i16, correlation_id: i32, body: &impl Message) -> Vec<u8> {
     frame_of("it", key, version, correlation_id, body)
 }

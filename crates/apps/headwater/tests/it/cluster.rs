@@ -1,4 +1,4 @@
-//! Several nodes, of which one is the controller.
+//! Tests of a cluster of several nodes, one of which is the controller.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};

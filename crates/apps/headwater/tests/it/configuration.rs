@@ -43,7 +43,7 @@ fn forget(client: &mut Client, kind: i8, name: &str, key: &str) {
     assert_eq!(alter(client, kind, name, key, None), None, "{key}");
 }
 
-/// The value and the source of a setting.
+/// Sends DescribeConfigs, and returns one setting's value and config source.
 pub fn described(client: &mut Client, kind: i8, name: &str, key: &str) -> (String, i8) {
     let resource = DescribeConfigsResource {
         resource_type: kind,

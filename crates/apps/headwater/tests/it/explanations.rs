@@ -1,4 +1,4 @@
-//! Commands that cannot succeed say why, and mistakes that would damage a cluster are refused.
+//! Tests that commands explain why they fail, and that they reject mistakes that would damage a cluster.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

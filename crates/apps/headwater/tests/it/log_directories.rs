@@ -267,8 +267,8 @@ fn e5_more_logs_than_files_may_be_open() {
     let node = Node::start_limited(&folder, 240);
     let mut client = node.client();
     client.create_topic("t", 400, &[]);
-    // Write to more partitions at once than can have open files. The number of refusals depends on how quickly other files are closed,
-    // and may be zero on a busy machine.
+    // Write to more partitions at once than the open file limit allows, until some fail with KAFKA_STORAGE_ERROR. A single request may
+    // have no failure on a busy machine, depending on how quickly other files are closed.
     let all: Vec<_> = (0..400).map(|partition| (partition, batch(&["x"]))).collect();
     let mut ends = [0; 400];
     let mut refused = 0;

@@ -17,7 +17,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 const SAFE: &str = "at risk   nothing if one more node is lost";
 const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 
-/// A user's directory and nodes. The nodes are killed on drop.
+/// A test fixture that acts as a CLI user, with its own directory and the nodes that it has started. The nodes are killed on drop.
 pub struct User {
     pub folder: TestDir,
     /// A loopback address unique to this process, so that tests can use fixed ports. It replaces `HOST` in commands.

@@ -152,7 +152,7 @@ impl Node {
         self.child.wait().unwrap();
     }
 
-    /// SIGTERM; the exit must be clean.
+    /// Stops the node with SIGTERM, and asserts that it exits successfully.
     pub fn stop(mut self) {
         let pid = self.child.id().to_string();
         assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());

@@ -327,7 +327,7 @@ fn the_commands_that_doctor_suggests_fix_its_findings() {
     user.until("doctor --interval-s 0", "2 findings.");
 }
 
-/// The doctor's findings of one check.
+/// Runs `headwater doctor`, and returns the findings of the check named `check`.
 fn findings_of(user: &User, check: &str, options: &str) -> Vec<Value> {
     let report = json(user, &format!("doctor --interval-s 0{options}"));
     report["findings"].as_array().unwrap().iter().filter(|it| it["check"] == check).cloned().collect()

@@ -1,4 +1,4 @@
-//! Many requests on one connection at once.
+//! Tests of request pipelining: many requests in flight on one connection.
 
 use std::io::{ErrorKind, Write};
 use std::time::{Duration, Instant};

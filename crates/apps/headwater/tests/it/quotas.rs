@@ -23,7 +23,7 @@ use crate::client::{Client, batch, frame_of, produce_request};
 use crate::metrics::scrape;
 use crate::node::{Node, TestDir};
 
-/// Sets a quota; the default entity has no name.
+/// Sets a client quota. An entity name of `None` selects the default entity.
 fn set(node: &Node, entity: &[(&str, Option<&str>)], key: &str, value: f64) {
     let part = |(kind, name): &(&str, Option<&str>)| EntityData {
         entity_type: (*kind).to_owned(),

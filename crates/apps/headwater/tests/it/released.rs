@@ -41,7 +41,8 @@ pub fn unpack(archive: &Path, into: &Path) {
     assert!(tar.wait().unwrap().success(), "{}", archive.display());
 }
 
-/// Starts a node on the stored directory: with `headwater server` if it has a `server.properties`, otherwise with `headwater start`.
+/// Starts a node on a data directory saved from a released version: with `headwater server` if it has a `server.properties`, otherwise
+/// with `headwater start`.
 fn open(folder: &TestDir, name: &str) -> Node {
     let stored = folder.path().join(name);
     let properties = stored.join("server.properties");
@@ -207,7 +208,8 @@ fn contents(node: &Access) -> String {
     text.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
-/// The archives of all releases, in the order of their names: those of clusters, or those of single brokers.
+/// Lists the archived data directories that released versions wrote, sorted by path: those of clusters if `of_clusters` is true,
+/// otherwise those of single brokers.
 fn archives(of_clusters: bool) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
     let entries = |folder: &Path| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
@@ -246,7 +248,7 @@ fn copy_client_file(archive: &Path, folder: &TestDir) -> PathBuf {
     folder.path().join(name_of(archive)).join("client.properties")
 }
 
-/// The stored SCRAM credential and the stored ACLs are in force.
+/// Checks that the stored SCRAM credential and the stored ACLs are still enforced.
 fn check_authentication(access: &Access) {
     let base = BaseConfig::from_properties(&access.properties()).unwrap();
     let topics_of_alice = |password: &str| {
@@ -295,7 +297,8 @@ fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
     node.stop();
 }
 
-/// Runs in its own network namespace, because the archived nodes reuse their stored ports.
+/// This build must be able to run clusters from data archived by earlier releases. The test runs in its own network namespace, because
+/// those nodes reuse their stored ports.
 #[test]
 fn a_cluster_of_a_release_is_read_by_every_later_build() {
     in_namespace("released::a_cluster_of_a_release_is_read_by_every_later_build", || {
@@ -305,7 +308,8 @@ fn a_cluster_of_a_release_is_read_by_every_later_build() {
     });
 }
 
-/// Runs the named test again in its own network namespace, and `body` there. Its own PID namespace ends the nodes whatever happens.
+/// Reruns the named test in a new network namespace, where it executes `body`. The test also gets its own PID namespace, which guarantees
+/// that the nodes that it starts are killed when it ends.
 pub fn in_namespace(test: &str, body: impl FnOnce()) {
     const INSIDE: &str = "HEADWATER_TEST_IN_NAMESPACE";
     const NAMESPACES: [&str; 3] = ["-Urnpf", "--mount-proc", "--kill-child"];

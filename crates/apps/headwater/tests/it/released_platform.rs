@@ -1,4 +1,4 @@
-//! The services continue from the state that a release stored (`tests/released/*/platform.tar.zst`).
+//! Upgrade tests: checks that the services resume from the state that an earlier release stored (`tests/released/*/platform.tar.zst`).
 
 use std::fs::File;
 use std::io::Write as _;
@@ -68,7 +68,7 @@ impl Platform {
         wait_until("the marker is written", || self.run("consume jobs").lines().any(|job| job == "7"));
     }
 
-    /// The rows that the JDBC sink has written.
+    /// Reads the rows that the JDBC sink has written to the SQLite database `totals.db`.
     fn totals(&self) -> rusqlite::Result<String> {
         let path = self.0.path(CONNECT_FILES).join("totals.db");
         let database = Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_ONLY)?;

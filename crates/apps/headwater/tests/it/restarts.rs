@@ -276,8 +276,8 @@ fn d9_damage_in_the_middle_is_no_torn_tail() {
     assert!(log_of(&folder).contains("damaged at byte"), "{}", log_of(&folder));
 }
 
-/// A clean shutdown lets the next start skip log recovery. That must not apply to a log that could not be opened: the start would serve
-/// the damage, or mistake the preallocated space after the last batch for damage.
+/// A clean shutdown lets the next startup skip log recovery. That must not apply to a log that could not be opened: the broker would then
+/// serve corrupt data, or mistake the preallocated space after the last batch for corruption.
 #[test]
 fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
     let folder = TestDir::new();

@@ -25,7 +25,7 @@ use crate::node::{Node, TestDir};
 const QUICK: [&str; 3] =
     ["log.retention.check.interval.ms=50", "log.initial.task.delay.ms=0", "log.segment.delete.delay.ms=200"];
 
-/// Low watermark and error code of one partition.
+/// Sends DeleteRecords for one partition, and returns the response's low watermark and error code.
 pub fn delete_records(client: &mut Client, topic: &str, partition: i32, offset: i64) -> (i64, i16) {
     let partitions = vec![DeleteRecordsPartition { partition_index: partition, offset }];
     let topics = vec![DeleteRecordsTopic { name: topic.to_owned(), partitions }];

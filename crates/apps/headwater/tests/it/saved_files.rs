@@ -1,4 +1,4 @@
-//! `server.properties` in the encodings and line endings that editors write.
+//! Tests reading `server.properties` in the various encodings and line endings that text editors save.
 
 use std::path::Path;
 use std::process::Command;

@@ -8,7 +8,7 @@ use headwater_testkit::wait_until;
 
 use crate::node::TestDir;
 
-/// A command that runs a script through its link, in an isolated environment.
+/// Builds a command that runs the Kafka-style script `bin/NAME` in the test directory, with its own run and log directories.
 fn script(folder: &Path, name: &str) -> Command {
     let mut command = Command::new(folder.join("bin").join(name));
     command

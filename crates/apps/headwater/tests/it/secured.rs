@@ -109,7 +109,7 @@ fn a_copy_without_the_hidden_files_does_not_open() {
     let home = Home::new();
     start(&home, "--secure");
     stop(&home);
-    // Removing `metrics.token` as well simulates a first start that was killed halfway.
+    // The node must not start without its CA key, nor if `metrics.token` is missing too, as after an interrupted first start.
     for name in [".headwater_authority.key", "metrics.token"] {
         fs::remove_file(home.path(FOLDER).join(name)).unwrap();
         let (code, said) = home.run("start --background --listen 127.0.0.1:0");

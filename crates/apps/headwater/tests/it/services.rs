@@ -54,7 +54,7 @@ impl User {
         headwater_base::properties::parse(&fs::read_to_string(file).unwrap()).unwrap().remove(key).unwrap()
     }
 
-    /// Waits for a services' process other than `old`.
+    /// Waits until the child process that runs the platform services has a process id other than `old`, and returns the new id.
     fn child_after(&self, old: u32) -> u32 {
         let new = std::cell::Cell::new(old);
         wait_until("the services have a new process", || {
@@ -258,8 +258,8 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     assert_has(&https(&url, "POST /crashes/use", ""), &["401 Unauthorized"]);
     // Eve has no ACL, but the service sees the topic because it uses the services' own principal.
     assert_has(&https(&url, "POST /crashes/use", eve), &["200 OK", "eve 1 "]);
-    // A differently spelled `Authorization` header is authenticated again. The SASL mechanism that succeeded before is tried first, so
-    // PLAIN and SCRAM-SHA-256 are each denied only once.
+    // Change the case of `Basic` to force a new authentication. The SASL mechanism that succeeded before is tried first, so the broker
+    // must still count only one failed attempt each for PLAIN and SCRAM-SHA-256.
     assert_has(&https(&url, "GET /services", &eve.replace("Basic", "basic")), &["200 OK"]);
     let denied = user.run(0, "why denied");
     assert_eq!(denied.matches("  once,").count(), 2, "{denied}");

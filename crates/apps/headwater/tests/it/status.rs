@@ -46,7 +46,7 @@ fn a_node_that_serves_is_healthy() {
         assert!(json.contains(part), "{part}: {json}");
     }
 
-    // Query through the Kafka protocol alone, as for any broker.
+    // Also run `headwater status` with only a bootstrap server, so that it uses just the Kafka protocol.
     let bootstrap = node.address.to_string();
     let seen = status(&["--bootstrap-server", &bootstrap]);
     let text = said(&seen);

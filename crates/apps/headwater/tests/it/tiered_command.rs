@@ -18,7 +18,8 @@ fn entries(directory: &Path) -> Vec<PathBuf> {
     paths
 }
 
-/// Starts a node on which the first two records of `orders` are only in the store, and returns the store's directory.
+/// Starts a node on which the first two records of the topic `orders` are only in remote storage, and returns the remote storage
+/// directory.
 fn with_two_remote_segments() -> (User, PathBuf) {
     let user = User::with_own_address();
     user.ok(START);

@@ -117,7 +117,7 @@ impl<'a> AclOptions<'a> {
         Ok(rules.into_iter().map(|(filter, entries)| (pattern(filter), entries)).collect())
     }
 
-    /// The ACLs of `--remove`. An empty set means all ACLs of the resource.
+    /// Builds the ACLs that `--remove` should delete from the command-line options. An empty set means all ACLs of the resource.
     pub(super) fn to_remove(&self, console: &mut Console) -> Result<Rules<Filter>, Stop> {
         use AclOperation::{Create, Describe, IdempotentWrite, Read, Write};
         let (produces, consumes) = (self.options.has("producer"), self.options.has("consumer"));

@@ -11,7 +11,7 @@ use crate::console::Console;
 pub enum Reason {
     /// Help was requested.
     Help,
-    /// An option that only prints a message was given.
+    /// Parsing stopped because of an option that only prints a message.
     Shown,
     UnknownOption(String),
     UnknownCommand(String),

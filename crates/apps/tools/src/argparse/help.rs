@@ -141,7 +141,7 @@ fn command_names(parser: &Parser) -> String {
     format!("{{{}}}", names.join(","))
 }
 
-/// The usage lines of the last parser in `chain`.
+/// Formats the usage lines of a command. `chain` lists the parsers from the top-level command down to that command.
 pub fn usage(chain: &[&Parser], width: usize) -> String {
     let Some((parser, upper)) = chain.split_last() else { return String::new() };
     let mut pieces = Vec::new();

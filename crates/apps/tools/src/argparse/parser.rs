@@ -12,7 +12,7 @@ pub struct Group {
 }
 
 impl Group {
-    /// A section of the help page.
+    /// Creates a group of arguments that the help page lists under `title`.
     pub fn section(title: &'static str) -> Self {
         Self { title, ..Self::default() }
     }

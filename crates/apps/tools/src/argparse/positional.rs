@@ -10,7 +10,7 @@ pub struct Positionals<'a> {
     arguments: &'a [Argument],
     /// The index of the argument that receives the next word.
     next: usize,
-    /// The number of words collected for the current argument.
+    /// The number of command-line values collected so far for the current positional argument.
     taken: usize,
     words: Vec<String>,
 }
@@ -46,7 +46,8 @@ impl<'a> Positionals<'a> {
         Ok(())
     }
 
-    /// Assigns the words greedily, leaving later arguments their minimum number.
+    /// Distributes the command-line words among the positional arguments. Each argument takes as many as it can while leaving enough for
+    /// the later ones.
     pub fn read(&mut self, values: &mut Values, chain: &[&'a Parser]) -> Result<(), Halt<'a>> {
         let fewest =
             |arguments: &[Argument]| -> usize { arguments.iter().map(|it| it.count.range().0).sum() };

@@ -69,7 +69,7 @@ impl Values {
         }
     }
 
-    /// A value as text.
+    /// Returns the value of the argument `name` as a string.
     pub fn text(&self, name: &str) -> Option<String> {
         self.get(name).map(Value::to_string)
     }

@@ -48,7 +48,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     }
 }
 
-/// Truncates an argument after the first key with a secret value. In an invalid command line, the end of that value is unknown.
+/// Redacts a command-line argument from its first secret value to its end. All of the rest is hidden, because in an invalid command line
+/// it is unknown where the secret ends.
 fn without_secrets(word: &str) -> String {
     let is_secret = |at: &usize| {
         let key = word[..*at].rsplit([',', '=', '[']).next().unwrap_or_default().trim().to_lowercase();

@@ -62,7 +62,7 @@ pub(super) const OPTIONS: &[Row] = &[
 const TYPES: [&str; 8] =
     ["broker-loggers", "topics", "clients", "users", "brokers", "ips", "client-metrics", "groups"];
 
-/// Options that name an entity with its type.
+/// The shorthand options that give both an entity's type and its name, such as `--topic NAME`, each with its `--entity-type` value.
 const FLAGS: [(&str, &str); 8] = [
     ("topic", "topics"),
     ("client", "clients"),

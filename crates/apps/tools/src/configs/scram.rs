@@ -30,7 +30,7 @@ fn name(credential: &ScramCredentialInfo) -> &'static str {
     credential.mechanism.map_or("UNKNOWN", SaslMechanism::name)
 }
 
-/// The credentials of `users`, or of all users if it is empty.
+/// Describes the SCRAM credentials of `users`, or of all users if the list is empty.
 pub(super) async fn find(admin: &Admin, users: &[String]) -> Result<Vec<User>, Stop> {
     let mut found = admin.describe_user_scram_credentials(users).await.map_err(execution)?;
     found.retain(|(_, result)| !result.as_ref().is_err_and(|error| error.is(ErrorCode::ResourceNotFound)));

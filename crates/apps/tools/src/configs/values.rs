@@ -46,7 +46,8 @@ fn parse(text: &str) -> Result<Vec<(String, String)>, Thrown> {
     Ok(pairs)
 }
 
-/// Splits at every `sign` outside brackets, that is, unless the next bracket is a closing one.
+/// Splits `text` at each separator `sign` that is outside square brackets. A separator counts as inside if the next bracket after it is a
+/// closing one.
 fn split(text: &str, sign: char) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut start = 0;

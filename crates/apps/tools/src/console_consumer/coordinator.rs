@@ -5,7 +5,7 @@ use crate::console::Thrown;
 use crate::json::Json;
 use crate::records::{Coordinator, read_coordinator_record};
 
-/// The record types to print; all others are skipped.
+/// Selects which record types of a coordinator's internal topic are printed. All other records are skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CoordinatorFormatter {
     /// Prints the offset commit records of `__consumer_offsets`.

@@ -34,8 +34,8 @@ pub(super) enum Charset {
 }
 
 impl Deserializer {
-    /// Creates the deserializer of `class`, configured by the formatter properties with the prefix `key`. The error is the exception
-    /// that Kafka logs before it continues without a deserializer.
+    /// Creates the deserializer for the Java class name `class`, configured by the formatter properties with the prefix `key`. On
+    /// failure, returns the exception that Kafka's tool logs before it continues without a deserializer.
     pub(super) fn new(
         class: &str,
         key: &str,

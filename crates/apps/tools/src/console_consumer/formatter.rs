@@ -69,7 +69,7 @@ pub(super) enum Formatter {
 }
 
 impl Formatter {
-    /// The formatter of a known class.
+    /// Creates the message formatter for a supported Java formatter class name.
     pub(super) fn new(class: &str, properties: &BTreeMap<String, String>, console: &mut Console) -> Self {
         match class.strip_prefix(PACKAGE).unwrap_or_default() {
             "OffsetsMessageFormatter" => Self::Coordinator(CoordinatorFormatter::Offsets),
@@ -221,7 +221,8 @@ impl DefaultFormatter {
         Ok(())
     }
 
-    /// Appends bytes, deserialized if there is a deserializer. The null literal is deserialized too.
+    /// Appends `bytes` to the output, through the deserializer if there is one. A null is replaced with the `null.literal` text, which
+    /// also goes through the deserializer.
     fn content(
         &self,
         deserializer: Option<Deserializer>,

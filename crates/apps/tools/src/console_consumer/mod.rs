@@ -36,7 +36,7 @@ use process::{End, PollLoop};
 const LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
 /// The timeout for closing the consumer (`Consumer.close`).
 const CLOSE: Duration = Duration::from_secs(30);
-/// The timeout for deleting the generated group.
+/// The timeout for deleting the consumer group whose id the tool generated.
 const REMOVE_GROUP: Duration = Duration::from_secs(2);
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -182,7 +182,7 @@ async fn close(runtime: &Runtime, consumer: Consumer, console: &mut Console) {
     }
 }
 
-/// Deletes the generated group, which is never reused.
+/// Deletes the consumer group whose id was generated for this run, because it is never reused.
 async fn remove_group(runtime: &Runtime, admin: Admin, group: String) {
     // Ignore a failure to delete the group, because the broker expires it later.
     let _: Result<_, _> =

@@ -155,7 +155,7 @@ async fn write(
     }
 }
 
-/// The JVM's exit code after a signal.
+/// Returns the exit code that Kafka's Java tool would have when stopped by this signal: 128 plus the signal number.
 fn exit_code(signal: io::Result<Signal>) -> i32 {
     match signal {
         Ok(Signal::Hangup) => 129,

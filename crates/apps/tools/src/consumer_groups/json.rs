@@ -22,7 +22,7 @@ fn with<const N: usize>(it: &Group, more: [(&str, Json); N]) -> Json {
     Json::Object(group(it).into_iter().chain(more).collect())
 }
 
-/// A group with its offsets.
+/// Builds the JSON output for a consumer group and its offsets.
 pub(super) fn offsets(group: &Group, rows: &[OffsetRow]) -> Json {
     let text = |value: Option<&String>| value.map_or(Json::Null, Json::text);
     let row = |row: &OffsetRow| {
@@ -57,7 +57,7 @@ fn assignment(partitions: &[TopicPartition]) -> Json {
     Json::Array(topics.into_iter().map(topic).collect())
 }
 
-/// A group with its members.
+/// Builds the JSON description of a consumer group and its members.
 pub(super) fn members(group: &Group) -> Json {
     let member = |it: &Member| {
         let instance = if it.instance_id.is_empty() { Json::Null } else { Json::text(&it.instance_id) };

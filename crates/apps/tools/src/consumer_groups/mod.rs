@@ -69,7 +69,7 @@ fn act(options: &OptionSet<'_>, format: Format, console: &mut Console) -> Result
     admin_config(&properties)?;
     properties.insert("default.api.timeout.ms".to_owned(), timeout_ms.max(0).to_string());
     properties.insert("request.timeout.ms".to_owned(), request_ms.min(timeout_ms).max(0).to_string());
-    // Kafka parses these options for every action, so an invalid value always fails.
+    // Parse the offset reset options even if this action ignores them, so that an invalid value always fails, as in Kafka.
     options.values("to-offset")?;
     options.value("by-duration")?;
     options.value("shift-by")?;

@@ -48,8 +48,8 @@ fn cells(line: &str, separator: char) -> Cells {
     }
 }
 
-/// Detects the separator. Spreadsheets write semicolons in locales with a decimal comma, and tabs in text exports. Both apply only if
-/// the file has no comma outside quotes.
+/// Detects a CSV file's separator: a comma if there is one outside quotes, otherwise a semicolon or, failing that, a tab. Spreadsheets
+/// write semicolons in locales with a decimal comma, and tabs in text exports.
 fn separator(text: &str) -> char {
     let bare: String = text.split('"').step_by(2).collect();
     [',', ';', '\t'].into_iter().find(|it| bare.contains(*it)).unwrap_or(',')
@@ -69,7 +69,8 @@ pub(crate) fn lines(text: &str) -> Vec<(usize, Cells)> {
     lines.collect()
 }
 
-/// Whether a line names the columns, in the order in which they are read. Any other header fails as a line without numbers.
+/// Whether a CSV line is a header with the columns group (optional), topic, partition and offset, in that order. Any other header is
+/// parsed as data, and fails because it has no numbers.
 fn is_header(cells: &Cells) -> bool {
     let names: Vec<String> = cells.iter().map(|(cell, _)| cell.to_lowercase()).collect();
     let columns = ["group", "topic", "partition", "offset"];
@@ -94,14 +95,15 @@ pub(crate) fn without_zero_fraction(cell: &str) -> &str {
     cell.trim().strip_suffix(".0").unwrap_or(cell.trim())
 }
 
-/// A parse error in a line: the exception without a location, the column, and the target field.
+/// An error in parsing one line of the offset reset file. It holds the Java-style exception, the column number and the field that was
+/// being parsed.
 struct LineError {
     what: Thrown,
     column: usize,
     target: String,
 }
 
-/// Typed access to the cells of a line. Missing cells are empty strings or zero.
+/// Typed access to the cells of one CSV line of an offset reset plan. A missing cell is read as an empty string or zero.
 struct Line<'a> {
     cells: &'a Cells,
     class: &'static str,

@@ -29,7 +29,8 @@ pub(super) async fn reset(
     format: Format,
     console: &mut Console,
 ) -> Result<(), Stop> {
-    // Kafka's group order results from two `HashMap`s: one that grew by insertion, and a copy sized to fit.
+    // Sort the groups into the output order of Kafka's tool, which passes them through two `HashMap`s: one that grows by insertion, and a
+    // copy sized to fit.
     let names = hash_order(super::groups(admin, options).await?, |name| string_hash(name));
     let room = names.len() * 4 / 3 + 1;
     let names = hash_order_sized(names, room, |name| string_hash(name));
@@ -117,8 +118,8 @@ pub(crate) fn print(plan: &Plan, console: &mut Console) {
     console.line("");
 }
 
-/// Formats a cell like Jackson (`CsvEncoder._mayNeedQuotes`): quoted if it contains a character up to `,` in ASCII order, or exceeds
-/// the length that Jackson scans.
+/// Formats a CSV cell as Jackson does (`CsvEncoder._mayNeedQuotes`). It is quoted if it is longer than 24 characters, or contains a comma
+/// or any character before the comma in ASCII order.
 fn cell(text: &str) -> String {
     const LONGEST_LOOKED_THROUGH: usize = 24;
     let is_long = text.encode_utf16().count() > LONGEST_LOOKED_THROUGH;
@@ -220,7 +221,8 @@ pub(crate) fn to_datetime(text: &str) -> Result<OffsetReset, Thrown> {
     parse_date_time(text).map(OffsetReset::Timestamp).map_err(invalid)
 }
 
-/// Looks up the offsets of a reset, and warns of partitions that have no record at its time.
+/// Looks up the offsets to which a group would be reset. For a reset by timestamp, warns about partitions that have no record at or after
+/// that time.
 pub(crate) async fn resolve(
     admin: &Admin,
     group: &str,
@@ -268,7 +270,8 @@ async fn refuse_duplicates(
     }
 }
 
-/// Returns Kafka's duplicate key error if a partition is named twice. The identity hashes in Kafka's message vary between JVMs.
+/// Fails with Kafka's "Duplicate key" error if a partition is listed twice. The message cannot match Kafka's exactly, because Kafka's
+/// contains object identity hashes that vary between JVMs.
 fn once(partitions: &[TopicPartition], class: &str) -> Result<(), Thrown> {
     let Some(twice) = partitions.iter().enumerate().find(|(at, it)| partitions[..*at].contains(it)) else {
         return Ok(());

@@ -9,7 +9,7 @@ use crate::command_line::{
 use crate::console::{Console, Stop, Thrown};
 use crate::jopt::{OptionSet, Row, flag, takes, takes_maybe};
 
-/// All options. `group` is the default group id.
+/// Defines the command-line options of `kafka-consumer-perf-test`. `group` is the default group id.
 pub(super) fn rows(group: String) -> Vec<Row> {
     // Leak the default group id to get a `'static` string; the options are needed until the tool exits anyway.
     let group: &'static str = Box::leak(group.into_boxed_str());

@@ -75,7 +75,8 @@ impl Cause {
         })
     }
 
-    /// Why a client cannot use this listener, if the probe shows it.
+    /// Converts the result of probing a listener into the reason why the client cannot use it, such as a TLS mismatch. Returns `None` if
+    /// the probe found no problem.
     pub fn of_listener(address: String, listener: Listener, client_uses_tls: bool) -> Option<Self> {
         match listener {
             Listener::Unreachable(reason) => Some(Self::Unreachable { address, reason }),
@@ -87,7 +88,7 @@ impl Cause {
         }
     }
 
-    /// Why DescribeQuorum timed out, given which of the brokers accept connections.
+    /// Diagnoses a DescribeQuorum timeout. `is_up` says which of the `brokers` accept connections.
     pub(super) fn without_controller(brokers: &[(i32, String)], is_up: &[bool]) -> Self {
         let mut down: Vec<i32> =
             brokers.iter().zip(is_up).filter(|(_, up)| !**up).map(|(it, _)| it.0).collect();
@@ -120,7 +121,8 @@ impl Cause {
         })
     }
 
-    /// For each topic, the topic itself or the first of the `wanted` partitions that does not exist.
+    /// Finds the topics and partitions that do not exist. For a topic that exists, only the first missing partition in `wanted` is
+    /// returned.
     pub(super) fn missing(
         described: &Each<String, TopicDescription>,
         wanted: &[TopicPartition],

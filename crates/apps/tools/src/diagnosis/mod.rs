@@ -22,11 +22,11 @@ pub use probe::{Listener, probe};
 
 /// The timeout of each request of a diagnosis.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// How long an operation runs before the first diagnosis.
+/// How long a tool waits for an operation before it first tries to diagnose the delay.
 const FIRST_INTERVAL: Duration = Duration::from_secs(2);
 /// The wait between two diagnoses of a fault.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// The longest wait between two diagnoses that find nothing.
+/// The maximum interval between attempts to diagnose a stalled command while no cause is found.
 const MAX_INTERVAL: Duration = Duration::from_secs(8);
 
 /// The topics that an operation depends on.
@@ -93,7 +93,8 @@ impl Watchdog {
         }
     }
 
-    /// Diagnoses repeatedly until `judge` returns a value. It gets the cause, how long it has lasted, and whether it is new.
+    /// Diagnoses the cluster repeatedly until the callback `judge` returns a value. The callback gets the problem found, how long it has
+    /// lasted, and whether it is new.
     async fn watch<T>(&self, judge: impl Fn(&Cause, Duration, bool) -> Option<T>) -> T {
         let (mut current, mut pause) = (None, FIRST_INTERVAL);
         loop {

@@ -15,7 +15,7 @@ const FIRST_TIMEOUT: Duration = Duration::from_secs(1);
 /// The kind of server found at an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Listener {
-    /// No connection, for this reason.
+    /// Connecting to the listener failed. The string gives the reason.
     Unreachable(String),
     /// The Kafka protocol without TLS.
     Plaintext,

@@ -301,7 +301,7 @@ fn dump_records(
     })
 }
 
-/// A record's JSON fields, and the columns of its table.
+/// Returns a record's fields for JSON output, and the columns to show in table output.
 fn record_members(
     batch: &BatchView<'_>,
     record: &Record<'_>,

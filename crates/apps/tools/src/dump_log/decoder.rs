@@ -1,4 +1,4 @@
-//! Keys and values of records as text.
+//! Decodes record keys and values to text for `kafka-dump-log`.
 
 use headwater_records::Record;
 

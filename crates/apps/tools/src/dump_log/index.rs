@@ -10,7 +10,7 @@ use crate::json::Json;
 
 const ENTRY_SIZE: usize = 8;
 
-/// One entry: last offset of a batch, and the batch's position.
+/// An offset index entry: the last offset of a batch, and the batch's byte position in the segment.
 #[derive(Clone, Copy)]
 pub(super) struct Entry {
     pub offset: i64,

@@ -202,7 +202,7 @@ impl IndexOptions {
 /// Messages grouped by file path.
 type Section = Vec<(String, Vec<String>)>;
 
-/// The inconsistencies that are printed after all files.
+/// The index and offset inconsistencies that `kafka-dump-log` has found. They are printed after all files have been dumped.
 #[derive(Default)]
 struct Findings {
     index_mismatches: Section,

@@ -11,7 +11,7 @@ const ROWS: usize = 500;
 /// A row as name-value pairs.
 pub(super) type Members = Vec<(&'static str, Json)>;
 
-/// The writer for the rows of one file.
+/// Writes the dumped contents of one file as rows in the selected output format.
 pub(super) struct RowWriter {
     format: Format,
     /// The path as given on the command line.

@@ -33,7 +33,7 @@ impl Zone {
         Zone(zone.unwrap_or(TimeZone::UTC))
     }
 
-    /// The local time type at a time in seconds since 1970.
+    /// Returns the time zone's UTC offset and abbreviation at a time given in seconds since 1970.
     pub fn at(&self, seconds: i64) -> LocalTime {
         let nearest = if seconds < 0 { Timestamp::MIN } else { Timestamp::MAX };
         let info = self.0.to_offset_info(Timestamp::from_second(seconds).unwrap_or(nearest));

@@ -61,7 +61,7 @@ fn option_cell(row: &Row) -> String {
         Kind::Integer => "Integer",
         Kind::Long => "Long",
         Kind::Double => "Double",
-        // joptsimple treats the pattern as a class name and keeps only the part after the last dot.
+        // Show only the part of the option's regex after its last dot, to match joptsimple, which shortens it like a class name.
         Kind::Pattern { shown, .. } => shown.rsplit('.').next().unwrap_or(shown),
     };
     cell.push_str(&format!(" {open}{kind}"));

@@ -21,7 +21,7 @@ pub fn parts(line: &str) -> Vec<&str> {
     parts
 }
 
-/// Whether a break is allowed between `part`, which ends with `last`, and `rest`.
+/// Whether help text may wrap to a new line between `part` and `rest`. `last` is the last character of `part`.
 fn breaks(part: &str, last: char, rest: &str) -> bool {
     let Some(next) = rest.chars().next() else { return false };
     if is_control(last) {
@@ -43,7 +43,7 @@ fn breaks(part: &str, last: char, rest: &str) -> bool {
         ',' | '.' if next.is_ascii_digit() && is_number(&part[..part.len() - 1]) => false,
         last if is_closing(last) => !is_closing(next) && !matches!(next, '$' | '\''),
         _ if matches!(next, '(' | '[' | '{') => true,
-        // A break is allowed between a signed or decimal number and a following word.
+        // Allow a line break between a signed or decimal number and a word that directly follows it.
         _ => {
             let is_signed = part.trim_start_matches(is_opening).starts_with('-') || part.contains(['.', ',']);
             is_signed

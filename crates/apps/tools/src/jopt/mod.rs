@@ -47,7 +47,8 @@ pub enum OptionError {
 }
 
 impl OptionError {
-    /// The exception's class, for tools that do not catch it.
+    /// Returns the name of the Java exception class for this option error. It is printed by the tools whose Kafka originals do not catch
+    /// the exception.
     pub fn class(&self) -> &'static str {
         match self {
             Self::Unrecognized(_) => "joptsimple.UnrecognizedOptionException",

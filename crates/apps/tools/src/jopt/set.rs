@@ -57,7 +57,7 @@ impl<'a> OptionSet<'a> {
         &self.sequence
     }
 
-    /// Words that belong to no option.
+    /// Returns the command-line arguments that are neither options nor option values.
     pub fn others(&self) -> &[String] {
         &self.others
     }

@@ -50,7 +50,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         None => Vec::new(),
     };
     let mut properties = options::properties(&values, console)?;
-    // A transactional id enables transactions. If only a duration is given, an id is generated.
+    // A transactional id enables transactions. If only a transaction duration is given, an id is generated.
     let named = values.text("transactionalId").or_else(|| properties.remove("transactional.id"));
     properties.remove("transactional.id");
     let config = config(&properties)?;

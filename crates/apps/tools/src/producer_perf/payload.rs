@@ -58,7 +58,7 @@ impl Payload {
     }
 }
 
-/// The payloads of a file, between delimiters.
+/// Reads a payload file and splits it into payloads at the delimiter.
 pub fn read(path: &str, delimiter: &str, console: &mut Console) -> Result<Vec<Vec<u8>>, Thrown> {
     let absolute = std::path::absolute(path).map_or_else(|_| path.to_owned(), |it| it.display().to_string());
     console.line(format!("Reading payloads from: {absolute}"));

@@ -41,7 +41,7 @@ impl Sum {
     }
 }
 
-/// A number as Java's `printf` writes it.
+/// Formats a number with `digits` decimal places, like Java's `printf`.
 fn decimal(value: f64, digits: usize) -> String {
     if value.is_infinite() { "Infinity".to_owned() } else { format!("{value:.digits$}") }
 }
@@ -102,7 +102,7 @@ impl Stats {
     pub fn summary(&mut self, now_ms: i64) -> String {
         let (records, megabytes, average) = self.total.rates(now_ms - self.started_ms);
         self.latencies.sort_unstable();
-        // `part` is the percentile in thousandths.
+        // Returns the latency at a percentile given in thousandths, such as 999 for p99.9.
         let percentile = |part: usize| {
             let index = self.latencies.len() * part / 1000;
             self.latencies.get(index).copied().unwrap_or_default()

@@ -80,7 +80,7 @@ pub(super) async fn between_brokers(
 ) -> Result<(), Stop> {
     let mut moves: BTreeMap<TopicPartition, Move> = BTreeMap::new();
     for (partition, it) in ongoing {
-        // The source brokers of an ongoing reassignment are `replicas` minus the adding replicas, which that list includes.
+        // Subtract the adding replicas from `replicas` to get the brokers from which an ongoing reassignment copies data.
         let destinations: BTreeSet<i32> = it.adding_replicas.iter().copied().collect();
         let sources = it.replicas.iter().copied().filter(|broker| !destinations.contains(broker)).collect();
         moves.insert(partition.clone(), Move { sources, destinations });

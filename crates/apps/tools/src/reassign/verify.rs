@@ -23,7 +23,7 @@ pub(super) enum MoveState {
     Done,
 }
 
-/// The move state of each replica for which the plan names a directory.
+/// Returns the state of the log directory move for each replica that the reassignment plan assigns to a specific log directory.
 pub(super) async fn moving(admin: &Admin, plan: &Plan) -> Result<BTreeMap<Replica, MoveState>, Stop> {
     let replicas: Vec<Replica> = plan.directories.keys().cloned().collect();
     let mut found = directories(admin, &replicas).await?;

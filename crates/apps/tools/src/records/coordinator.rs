@@ -4,7 +4,7 @@ use super::decode::{DecodeError, Input, decode};
 use super::lists::{Coordinator, coordinator_record};
 use crate::json::Json;
 
-/// A record of a coordinator.
+/// A decoded record from a coordinator's internal topic, such as `__consumer_offsets`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CoordinatorRecord {
     /// The record type, which prefixes the key.

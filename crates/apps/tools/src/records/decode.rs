@@ -162,7 +162,8 @@ impl Reader<'_> {
     }
 }
 
-/// A tagged field with its default value is omitted, even if it was encoded.
+/// Whether `value` is the field's default. A tagged field with its default value is omitted from the output, even if the record encodes
+/// it.
 fn is_default(field: &Field, value: &Json) -> bool {
     match (value, field.default.as_deref()) {
         (Json::Null, default) => default == Some("null"),

@@ -65,7 +65,7 @@ const GROUP: &[&str] = &[
     spec!("group/23_streams_group_topology.txt"),
 ];
 
-/// Keys and values in `__transaction_state`.
+/// The schema definitions of the record keys and values in `__transaction_state`.
 const TRANSACTION: &[&str] = &[spec!("transaction/00_transaction_log.txt")];
 
 /// The schema definitions of the record keys and values in `__share_group_state`.

@@ -92,7 +92,7 @@ async fn list(
     Ok(())
 }
 
-/// The share groups in `states` (all if it is empty), in Kafka's output order.
+/// Lists the share groups that are in one of `states`, or all if `states` is empty, in the order in which Kafka's tool prints them.
 async fn groups_in(admin: &Admin, states: &[String]) -> Result<Vec<ListedGroup>, Thrown> {
     let groups = all_groups(admin, states, &["Share".to_owned()])
         .await

@@ -73,7 +73,7 @@ pub(super) fn check(
     Ok(())
 }
 
-/// The first rule that an action's options break.
+/// Checks that the combination of command-line options is valid for the chosen action, and returns the first error message if it is not.
 fn violation(options: &OptionSet<'_>) -> Result<Option<String>, OptionError> {
     let count = |names: &[&str]| names.iter().filter(|name| options.has(name)).count();
     let (scopes, modes) = (count(&["group", "all-groups"]), count(&["dry-run", "execute"]));

@@ -77,7 +77,7 @@ pub(super) async fn describe(
         } else {
             listing.rows.extend(offset_rows(admin, &group, format, verbose).await?);
         }
-        // Kafka prints each group with a header of its own, and nothing but the state of a group without members.
+        // In Kafka's output format, print a separate table for each group. A group without members is printed only with `--state`.
         if format == Format::Kafka {
             if state && group.members.is_empty() {
                 print_error(console, &format!("Streams group '{id}' has no active members."));

@@ -22,8 +22,8 @@ pub(crate) fn is_named_internal(topic: &str, application: &str) -> bool {
         && (is_numbered || SUFFIXES.iter().any(|suffix| topic.ends_with(suffix)))
 }
 
-/// The repartition and changelog topics of the group's topology. A source topic that serves as a changelog is not among them, nor
-/// is a topic with an unusual name, which is reported.
+/// Lists the repartition and changelog topics of a streams group that can be deleted. Excludes source topics that serve as changelogs.
+/// Also excludes, and reports, topics that are not named like internal topics.
 pub(super) fn deletable(group: &DescribedGroup, console: &mut Console) -> Vec<String> {
     let internal = subtopologies(group)
         .flat_map(|it| it.repartition_source_topics.iter().chain(&it.state_changelog_topics));

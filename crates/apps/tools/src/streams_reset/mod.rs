@@ -72,7 +72,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     })
 }
 
-/// An error as Java's `Future.get` throws it.
+/// Wraps a client error in an `ExecutionException`, as Java's `Future.get` does.
 fn from_future(error: Error) -> Thrown {
     Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
 }

@@ -60,7 +60,7 @@ impl Reset<'_> {
         Ok(missing_inputs.is_empty() && missing.is_empty())
     }
 
-    /// The partitions of topics, in Kafka's output order.
+    /// Lists the partitions of `topics`, in the order in which Kafka's tool prints them.
     async fn partitions(&self, topics: &[String]) -> Result<Vec<TopicPartition>, Stop> {
         let mut partitions = targets::parse(self.admin, topics).await?;
         partitions.sort();

@@ -42,7 +42,7 @@ pub(super) async fn describe(
     for (_, topic) in admin.describe_topics(&names).await? {
         found.push(topic.map_err(Thrown::from)?);
     }
-    // Kafka's topic order results from three `HashMap`s: one sized by the topic count, a larger copy, and another like the first.
+    // Print topics in the same order as Kafka's tool, which passes them through three `HashMap`s with these initial capacities.
     let count = found.len();
     for capacity in [count, count * 4 / 3 + 1, count] {
         found = hash_order_sized(found, capacity, |topic| string_hash(&topic.name));

@@ -1,4 +1,4 @@
-//! `abort` and `forceTerminateTransaction`.
+//! The `abort` and `forceTerminateTransaction` subcommands of `kafka-transactions`.
 
 use headwater_client::TopicPartition;
 use headwater_client::admin::AbortTransaction;
@@ -46,7 +46,7 @@ impl Tool<'_> {
         Ok(AbortTransaction { partition, producer_id, producer_epoch, coordinator_epoch })
     }
 
-    /// The transaction that began at this offset.
+    /// Uses DescribeProducers to find the partition's open transaction that began at `offset`.
     async fn begun_at(
         &self,
         partition: TopicPartition,

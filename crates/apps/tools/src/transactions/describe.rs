@@ -1,4 +1,4 @@
-//! `list`, `describe` and `describe-producers`.
+//! The `list`, `describe` and `describe-producers` subcommands of `kafka-transactions`.
 
 use headwater_client::admin::{TransactionDescription, TransactionFilter, TransactionListing};
 use headwater_client::messages::describe_producers_response::ProducerState;

@@ -49,7 +49,7 @@ impl Tool<'_> {
         Ok(())
     }
 
-    /// The partitions to search.
+    /// Lists the partitions to search for hanging transactions.
     async fn partitions(
         &self,
         topic: Option<String>,
@@ -90,7 +90,7 @@ impl Tool<'_> {
         Ok(partitions)
     }
 
-    /// The transactions that have been open for longer than `--max-transaction-timeout`.
+    /// Finds the open transactions in `partitions` whose producer last wrote to the partition more than `--max-transaction-timeout` ago.
     async fn open(
         &self,
         partitions: &[TopicPartition],

@@ -42,7 +42,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     })
 }
 
-/// Reports a failure to load the properties file. An `IllegalArgumentException` for malformed content stays uncaught.
+/// Reports a failure to load the properties file. Malformed content is instead reported like an uncaught Java `IllegalArgumentException`.
 fn unreadable(thrown: Thrown, console: &mut Console) -> Stop {
     match thrown.class.as_str() {
         "java.lang.IllegalArgumentException" => thrown.into(),

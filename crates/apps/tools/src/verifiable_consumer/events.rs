@@ -12,7 +12,7 @@ use crate::console::Thrown;
 use crate::json::Json;
 use crate::output::Output;
 
-/// The event buffer, which a background task writes.
+/// A buffer of the verifiable consumer's events, which a background task writes to the output.
 #[derive(Clone)]
 pub(super) struct Events {
     runtime: Runtime,

@@ -1,4 +1,4 @@
-//! The credentials of a role, from STS's `AssumeRole`.
+//! Obtains temporary credentials for an IAM role by calling `AssumeRole` on AWS STS.
 
 use headwater_connect_data::{Named, Result, Secret, settings};
 use headwater_connector_api::async_trait;
@@ -15,9 +15,10 @@ use crate::transport::{element, refusal};
 pub(crate) const PROVIDER_CLASS: &str = "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
 
 settings! {
-    /// The settings after a service's provider prefix.
+    /// The settings for assuming an IAM role. Each connector prefixes their names with that of its credentials provider setting, without
+    /// `.class`.
     pub struct RoleConfig {
-        /// A role to assume with the other credentials.
+        /// The ARN of an IAM role to assume. The connector's other AWS credentials are used to assume it.
         arn: Named<Option<String>> = string("sts.role.arn").low();
         /// The name of the role's session.
         session_name: Option<String> = string("sts.role.session.name").default("headwater").low();
@@ -26,7 +27,7 @@ settings! {
     }
 }
 
-/// `sts` has the credentials that may assume the role.
+/// Creates a credential provider that assumes an IAM role. `sts` is an AWS STS client whose credentials are allowed to assume that role.
 pub(crate) fn provider(role: &RoleConfig, sts: Aws) -> AwsCredentialProvider {
     let mut form = "Action=AssumeRole&Version=2011-06-15".to_owned();
     let parameters = [

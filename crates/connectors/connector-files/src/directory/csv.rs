@@ -20,7 +20,7 @@ impl Rows {
         Self(RowParser::new(separator, MAX_LINE_BYTES))
     }
 
-    /// The cells of the next row. None at the end of the file, and if the row may still be growing.
+    /// Reads the cells of the next CSV row. Returns `None` at the end of the file, or if the row may still be only partly written.
     pub fn next(&mut self, file: &mut TextFile<'_>) -> io::Result<Option<Result<Vec<&str>, String>>> {
         let first_line = file.line_number + 1;
         self.0.clear();

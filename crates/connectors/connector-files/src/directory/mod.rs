@@ -43,13 +43,14 @@ settings! {
         directory: FilePath = string("directory").required().non_empty();
         /// The topic to write to.
         topic: Arc<str> = string("topic").required().non_empty();
-        /// The column or member whose text is the record's key.
+        /// The column or JSON field whose value is used as the record key, as text.
         key_field: Option<String> = string("key.field").high();
         /// A regular expression for the whole name of the files to read.
         pattern: Regex = string("file.pattern").default(r"(?i)[^.~].*\.(csv|tsv|jsonl|ndjson|json)");
-        /// With auto, the name and the first line of each file decide.
+        /// The format of the files. With auto, it is detected from each file's name and first line.
         format: FileFormat = string("format").default("auto");
-        /// A character, or tab. Without it, the header row decides between comma, semicolon, tab and |.
+        /// The CSV field separator: a single character, or the word tab. If it is not set, it is detected from the header row as a comma,
+        /// semicolon, tab or vertical bar.
         separator: Option<Separator> = string("csv.separator");
         /// The lines to skip at the start of each file, such as a title.
         skipped_lines: u64 = long("skip.lines").default(0).at_least(0);
@@ -57,7 +58,8 @@ settings! {
         poll_interval: Duration = long("poll.interval.ms").default(1000).at_least(1).low();
         /// How long a file must be unchanged before a last line without a line break is read.
         minimum_age: Named<Duration> = long("file.minimum.age.ms").default(2000).at_least(0).low();
-        /// The same for a line that may be a part of a stalled upload. If only file.minimum.age.ms is set, that applies.
+        /// How long a file must be unchanged before a last line without a line break is read, if a stalled upload may have cut that line
+        /// short. If only file.minimum.age.ms is set, its value is used.
         upload_timeout: Named<Duration> = long("file.upload.timeout.ms").default(60_000).at_least(0).low();
         /// The most rows that are read at once.
         batch_size: usize = int("batch.size").default(2000).at_least(1).low();

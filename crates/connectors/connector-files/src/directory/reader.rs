@@ -1,4 +1,4 @@
-//! Reads one batch of one file.
+//! Reads the next batch of records from one input file of the directory source connector.
 
 use std::fs::{File, Metadata};
 use std::io;
@@ -81,8 +81,8 @@ impl Reader<'_> {
         Ok(batch)
     }
 
-    /// Seeks to the first row that is unread or has grown since the stored position. If the last row read had no line break and still has
-    /// none, returns that row's position.
+    /// Seeks to where reading of the file resumes. If the last row read had no line break and has grown since, it is read again. If
+    /// nothing has been appended to such a row, returns its position.
     fn resume(&self, text: &mut TextFile<'_>, stored: &Cursor) -> io::Result<Option<Place>> {
         if stored.next.position <= text.position() {
             return Ok(None);

@@ -20,7 +20,7 @@ pub(super) struct Scanner {
     offsets: SourceOffsets,
     pending: BTreeSet<String>,
     last_scan: Option<Instant>,
-    /// The size and stamp of the files that have been read to their end.
+    /// The files that have been read to their end, each with its size and `FileStamp` for detecting later changes.
     finished: HashMap<String, (u64, FileStamp)>,
     /// The schema of the last CSV header. Files with the same header share it, because converters cache by schema identity.
     schema: Option<Schema>,

@@ -1,4 +1,4 @@
-//! The sink: consecutive records with the same URL and headers form a request.
+//! The HTTP sink connector. It batches consecutive records that have the same URL and headers into one request.
 
 mod settings;
 
@@ -13,7 +13,7 @@ use headwater_http_client::{Method, Response};
 use crate::endpoint::{Endpoint, Head};
 use settings::{OnError, OnNull, Settings, SinkConfig};
 
-/// A request gets no further record after this size.
+/// The size in bytes at which the sink stops adding records to an HTTP request.
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
 /// A sink connector that sends records to an HTTP API, compatible with Confluent's `HttpSinkConnector`.
@@ -39,7 +39,8 @@ impl Connector for HttpSink {
         )
     }
 
-    /// The connectivity check sends nothing to the API itself, where any request could have a side effect.
+    /// Checks only that an OAuth token can be obtained, if OAuth is used. Nothing is sent to the API itself, because any request could
+    /// have a side effect.
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let Ok((mut api, _)) = configure(properties, context) else { return Vec::new() };
         api.endpoint.check().await.err().into_iter().collect()

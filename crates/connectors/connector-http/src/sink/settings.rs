@@ -36,7 +36,7 @@ choices! {
     pub(super) enum OnError {
         Ignore = "ignore",
         Log = "log",
-        /// It is a bad record, so `errors.tolerance` decides.
+        /// Treats the record as failed. errors.tolerance then determines whether the task continues.
         Report = "fail",
     }
 }
@@ -44,34 +44,36 @@ choices! {
 settings! {
     pub(super) struct SinkConfig {
         .group("Requests");
-        /// It can have ${topic}, ${partition}, ${offset}, ${key} and ${FIELD} of the value.
+        /// The URL to which records are sent. It can contain ${topic}, ${partition}, ${offset}, ${key}, and ${FIELD} for a field of the
+        /// record's value.
         url: String = string(URL).required();
         /// The HTTP method.
         method: String = string("request.method").default("POST").one_of(&["POST", "PUT", "PATCH"]);
-        /// NAME:VALUE pairs, with the URL's variables.
+        /// HTTP request headers, as NAME:VALUE pairs. They can use the same variables as the URL.
         headers: Named<String> = string("headers");
-        /// Further headers, which are never shown.
+        /// Additional HTTP request headers that contain secrets. This setting is hidden like a password.
         sensitive_headers: Secret = password("sensitive.headers").low();
-        /// What separates headers.
+        /// The text that separates one HTTP header from the next in the list of configured headers.
         header_separator: Verbatim = string("header.separator").default("|").low();
         /// Whether the body is plain text or JSON.
         body_format: BodyFormat = string("request.body.format").default("string");
         /// Whether a tombstone is skipped, is sent as DELETE, or is a bad record.
         on_null: OnNull = string(ON_NULL).default("ignore");
-        /// Whether a refused record is skipped, or is a bad record.
+        /// Whether a record that the HTTP endpoint rejects is skipped or treated as a failed record.
         on_error: OnError = string("behavior.on.error").default("fail");
-        /// Further statuses that make a record bad after its retries, such as 500.
+        /// Additional HTTP status codes, such as 500, for which a record is treated as a bad record once its retries are exhausted.
         bad_statuses: Statuses = string("bad.record.status.codes").low();
         .group("Batches");
         /// The most records in a request.
         max_records: usize = int("batch.max.size").default(1).at_least(1);
-        /// If false, a single record is not in an array.
+        /// Whether a JSON request body is an array even if the batch size limit is one record. With a higher limit, it is always an
+        /// array.
         is_always_array: bool = boolean("batch.json.as.array").default(true).low();
-        /// The text before the records of a body.
+        /// The text that is written before the records in each HTTP request body.
         batch_prefix: Named<Verbatim> = string("batch.prefix").low();
-        /// The text after them.
+        /// The text to add after the records in a request body.
         batch_suffix: Named<Verbatim> = string("batch.suffix").low();
-        /// The text between them.
+        /// The text that separates the records in a request body.
         batch_separator: Verbatim = string("batch.separator").default(",").low();
         endpoint: EndpointConfig = EndpointConfig::declaration();
         reporter: ReporterConfig = ReporterConfig::declaration();
@@ -136,7 +138,8 @@ impl Settings {
         })
     }
 
-    /// The request of a record, and its part of the body. The error is that of a bad record.
+    /// Builds the HTTP method, URL and headers for a record, and the record's part of the request body. An error means that the record is
+    /// invalid.
     pub(super) fn request(&self, source: &SinkRecord) -> Result<(Head, Vec<u8>)> {
         let variables = |name: &str| variable(source, name);
         let (url, mut headers) = (self.url.render(&variables)?, self.headers.render(&variables)?);

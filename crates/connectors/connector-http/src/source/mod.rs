@@ -1,5 +1,5 @@
-//! The HTTP source connector. It requests an entity's next page immediately while the offset advances, and otherwise after the polling
-//! interval.
+//! The HTTP source connector, which polls a paginated API. If a response advanced the source offset, the next page is requested
+//! immediately; otherwise after the polling interval.
 
 mod page;
 mod seen;

@@ -1,4 +1,4 @@
-//! Finds the new records of a response, and the position after them.
+//! Extracts the records that were not yet produced from an HTTP API response, and computes the position from which polling continues.
 
 use headwater_connect_data::json::{self, Members};
 use headwater_connect_data::{ConnectError, Result, Value};
@@ -113,7 +113,8 @@ fn chain<'a>(
             .ok_or_else(|| ConnectError::fatal(format!("a record has no offset at {pointer}")))
     };
     let offsets = items.iter().map(offset_of).collect::<Result<Vec<_>>>()?;
-    // Deduplicate the leading records that have the requested offset, which an API with an inclusive lower bound returns again.
+    // Drop the records at the start of the page that were already delivered. An API whose lower bound is inclusive returns the records at
+    // the requested offset again.
     let repeated = offsets.iter().take_while(|it| **it == position.offset).count();
     let mut new = position.seen.unseen(&items[..repeated], key_pointer);
     new.extend(&items[repeated..]);

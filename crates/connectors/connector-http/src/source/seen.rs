@@ -46,8 +46,8 @@ impl SeenRecords {
         let mut remaining = HashMap::<u64, isize>::new();
         self.hashes.iter().for_each(|hash| *remaining.entry(*hash).or_default() += 1);
         let is_new = |item: &&str| {
-            // Match by the hash of the whole item first, because the offset may have been stored before a key JSON pointer was
-            // configured.
+            // Look up the item by the hash of its whole text first, then by the hash of its key. The stored source offset has whole-text
+            // hashes if it was written before a key JSON pointer was configured.
             let by_text = Some(hash(item)).filter(|hash| remaining.contains_key(hash));
             let count = remaining.entry(by_text.unwrap_or_else(|| identity(item, key_pointer))).or_default();
             *count -= 1;

@@ -31,56 +31,56 @@ choices! {
 settings! {
     pub(super) struct SourceConfig {
         .group("Requests");
-        /// It can have ${offset} and ${entityName}, as can parameters, headers and body.
+        /// The URL to poll. It can contain ${offset} and ${entityName}, as can the request's parameters, headers and body.
         url: String = string(URL).required();
-        /// It can have ${entityName}.
+        /// The name of the topic to write to. It can contain ${entityName}, which is replaced by the polled entry of entity.names.
         topic: String = string("topic.name.pattern").required().non_empty();
-        /// Each is polled separately, with its own offset.
+        /// The names of the API entities to poll. Each is polled separately, with its own offset.
         entities: Vec<String> = list("entity.names");
         /// The HTTP method.
         method: String = string("http.request.method").default("GET").one_of(&["GET", "POST"]);
         /// NAME=VALUE pairs for the URL's query.
         parameters: String = string("http.request.parameters");
-        /// What separates parameters.
+        /// The separator between the configured HTTP request parameters.
         parameter_separator: String = string("http.request.parameters.separator")
             .default("&")
             .non_empty()
             .low();
-        /// NAME:VALUE pairs.
+        /// The HTTP headers to send with each request, as NAME:VALUE pairs.
         headers: Named<String> = string("http.request.headers");
-        /// Further headers, which are never shown.
+        /// Additional request headers that contain secrets. They are hidden like a password.
         sensitive_headers: Secret = password("http.request.sensitive.headers").low();
-        /// What separates headers.
+        /// The text that separates one header from the next in http.request.headers and http.request.sensitive.headers.
         header_separator: String = string("http.request.headers.separator").default("|").non_empty().low();
         /// The body, as JSON or as a form.
         body: String = string("http.request.body").low();
         /// The wait after a response without new records.
         interval: Duration = long("request.interval.ms").default(60_000).at_least(1);
         .group("Responses");
-        /// How the offset of the next request follows from a response.
+        /// How the connector derives the offset for its next HTTP request from the previous response.
         mode: Named<OffsetMode> = string("http.offset.mode").default("SIMPLE_INCREMENTING").high();
-        /// The offset of the first request.
+        /// The pagination offset to use in the first HTTP request.
         initial_offset: Named<Option<String>> = string("http.initial.offset");
-        /// The array of records in a response; by default the whole response.
+        /// A JSON pointer to the array of records in an HTTP response. By default the whole response is used.
         data_pointer: String = string("http.response.data.json.pointer").checked_by(check_pointer);
-        /// For CHAINING: the offset in each record.
+        /// In CHAINING mode, the JSON pointer to the offset within each record of a response.
         offset_pointer: Named<Option<String>> = string("http.offset.json.pointer").checked_by(check_pointer);
-        /// For CURSOR_PAGINATION: the next page's cursor in a response.
+        /// The JSON pointer to the next page's cursor in a response. Used with CURSOR_PAGINATION.
         next_page_pointer: Named<Option<String>> = string("http.next.page.json.pointer")
             .checked_by(check_pointer);
-        /// The key in each record.
+        /// A JSON pointer to the field of each record that becomes its Kafka record key.
         key_pointer: Option<String> = string("http.key.json.pointer").checked_by(check_pointer);
         endpoint: EndpointConfig = EndpointConfig::declaration();
     }
 }
 
-/// How the next request's offset follows from a response.
+/// How the offset for the next HTTP request is derived from the previous response.
 pub(super) enum Mode {
     /// The offset is the number of records read so far.
     Count,
-    /// The offset is the last record's field at this JSON pointer.
+    /// The offset for the next request is taken from the last record, at this JSON pointer.
     Chaining(String),
-    /// The offset is the response's field at this JSON pointer.
+    /// Cursor pagination: the offset for the next request is read from the response, at this JSON pointer.
     Cursor(String),
 }
 
@@ -94,7 +94,8 @@ pub(super) struct Settings {
     topic: String,
     /// The names of the API entities to poll; a single empty name if none is configured.
     pub entities: Vec<String>,
-    /// Without `${offset}` every response is the current state, and all its records are written.
+    /// Whether the request uses `${offset}`. If not, every response is treated as the complete current state, and all its records are
+    /// written.
     pub has_offset: bool,
     pub initial_offset: String,
     pub mode: Mode,

@@ -18,7 +18,8 @@ pub(super) struct Definition {
 pub(super) struct ColumnDefinition {
     /// The column's type name without a length: the base type for a domain, and the element type for an array.
     pub type_name: String,
-    /// Whether texts with different bytes are different keys, except for trailing spaces.
+    /// Whether the column's collation compares strings byte by byte, apart from trailing spaces, so that different strings are different
+    /// keys.
     pub compares_bytes: bool,
     /// Whether the column is `GENERATED ALWAYS AS IDENTITY`, so that an UPDATE cannot set it.
     pub is_insert_only: bool,
@@ -31,7 +32,7 @@ pub(super) enum Triggers {
     None,
     /// The table's triggers run as each row is written.
     Immediate,
-    /// PostgreSQL runs AFTER triggers once the statement has written all its rows.
+    /// The table has PostgreSQL AFTER triggers, which run only after a statement has written all its rows.
     AfterStatement,
 }
 
@@ -179,8 +180,8 @@ impl Queries {
                    AND NOT EXISTS (SELECT FROM pg_constraint WHERE contype = 'f' AND (conrelid IN {tree} OR confrelid IN {tree}))
                  FROM pg_class c WHERE c.oid IN {tree}"
             ),
-            // On MySQL, allow reordering only with the TRIGGER privilege on the whole database; without it the catalog may hide triggers
-            // and referencing tables.
+            // On MySQL, allow reordering row changes only if the user has the TRIGGER privilege on the whole database. Without it, the
+            // catalog may hide triggers and referencing tables.
             Dialect::MySql => format!(
                 "SELECT table_type = 'BASE TABLE'
                    AND EXISTS (SELECT 1 FROM (SELECT grantee, privilege_type FROM information_schema.user_privileges UNION ALL

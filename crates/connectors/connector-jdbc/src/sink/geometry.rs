@@ -94,7 +94,7 @@ impl<'a> Wkb<'a> {
         [&[self.is_little_endian.into()][..], &shape, self.body].concat()
     }
 
-    /// Each `(x,y)` of a point, a line string, or a polygon with one ring.
+    /// Reads the coordinates of a point, a line string or a single-ring polygon, and formats each pair as `(x,y)`.
     fn points(mut self) -> Option<Vec<String>> {
         let count = match self.shape {
             1 => 1,

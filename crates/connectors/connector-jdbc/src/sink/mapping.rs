@@ -127,8 +127,8 @@ pub(super) struct Layout {
     /// The number of trailing columns that can be inserted but not updated.
     pub insert_only_count: usize,
     pub triggers: Triggers,
-    /// Whether to UPDATE each row, and INSERT it if it is missing, instead of using a native upsert. That would reject an existing row if
-    /// a NOT NULL column is omitted, and in MySQL overwrite another row that matches in any unique index.
+    /// Whether to UPDATE each row, and INSERT it if it is missing, instead of using a native upsert. A native upsert fails even for an
+    /// existing row if a NOT NULL column is omitted, and in MySQL it overwrites any other row that matches in a unique index.
     pub avoids_upsert: bool,
 }
 
@@ -149,8 +149,8 @@ impl Layout {
         items[..items.len() - self.insert_only_count].split_at(self.key_count)
     }
 
-    /// Whether an upsert can conflict only on the key: the key is one of `unique_indexes`, and no other has a written column. An empty
-    /// column name denotes an expression.
+    /// Whether an upsert can conflict only on the key columns. That requires a unique index on exactly those columns, and no other unique
+    /// index on a column that the sink writes or on an expression (an empty column name).
     fn conflicts_only_by_key(&self, unique_indexes: &[Vec<String>]) -> bool {
         let key = &self.columns[..self.key_count];
         let is_key =
@@ -171,14 +171,14 @@ pub(super) enum Operation {
 /// A sink record mapped to a table row change: the operation and the column values to write.
 #[derive(Debug)]
 pub(super) struct Change {
-    /// The record's index in its `put`.
+    /// The record's index in the batch that was passed to the sink's `put`.
     pub index: usize,
     pub operation: Operation,
     pub layout: Arc<Layout>,
     /// The value of each column to write.
     pub cells: Vec<Cell>,
-    /// Whether the change's key is the table's primary key in canonical form, so that different exact keys always identify different
-    /// rows.
+    /// Whether the change's key is the table's primary key in canonical form. Two changes with this flag and different keys always affect
+    /// different rows.
     pub has_exact_key: bool,
 }
 

@@ -43,8 +43,8 @@ fn key_columns(change: &Change) -> &[String] {
 }
 
 fn group_neighbours<'a>(changes: &'a [Change], groups: &mut Vec<Group<'a>>) {
-    // With per-row triggers, only writes can share a statement: a statement writes rows in the given order, but deletes them in any
-    // order.
+    // If the table has per-row triggers, combine writes into one statement, but not deletes: a statement writes rows in the given order,
+    // but deletes them in any order.
     let shares_statement = |change: &Change| match change.layout.triggers {
         Triggers::None => true,
         Triggers::Immediate => change.operation == Operation::Write,

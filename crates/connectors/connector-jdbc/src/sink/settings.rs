@@ -50,7 +50,7 @@ choices! {
 }
 
 impl Flavor {
-    /// The name of a setting that Confluent and Debezium call differently.
+    /// Selects Confluent's or Debezium's name for a setting, according to the connector class in use.
     fn name(self, confluent: &'static str, debezium: &'static str) -> &'static str {
         if self == Self::Confluent { confluent } else { debezium }
     }
@@ -88,10 +88,10 @@ settings! {
     struct SinkConfig(flavor: Flavor) {
         .group("Database");
         connection: ConnectionConfig = ConnectionConfig::declaration(flavor.name("connection.user", "connection.username"));
-        /// The time zone of timestamp columns that have none.
+        /// The time zone that is assumed for timestamp columns that do not store one.
         time_zone: Named<Zone> = string(flavor.name("db.timezone", "use.time.zone")).default("UTC");
         .group("Writes");
-        /// How a record is written. Only upsert and update tolerate repeated records.
+        /// The kind of SQL statement used to write each record. Only upsert and update are idempotent if a record is delivered again.
         insert_mode: InsertMode = string("insert.mode").default("insert").high();
         /// Where the primary key comes from.
         key_mode: KeyMode = string(flavor.key_mode()).default("none").high();
@@ -101,7 +101,7 @@ settings! {
         deletes: bool = boolean("delete.enabled").default(false);
         /// Whether truncate events empty tables.
         truncates: bool = boolean("truncate.enabled").default(false);
-        /// A field with this value leaves its column unchanged.
+        /// The marker that a change event carries in place of an unavailable value. A field with this value leaves its column unchanged.
         placeholder: Option<String> = string("unavailable.value.placeholder").default(UNAVAILABLE).low();
         .ignore(&["batch.size"]);
         .group("Tables");
@@ -120,7 +120,8 @@ settings! {
         creates_tables: bool = boolean("auto.create").default(false).high();
         /// Whether missing columns are added.
         adds_columns: bool = boolean("auto.evolve").default(false).high();
-        /// With never, names are in lower case on PostgreSQL.
+        /// Whether table and column names keep their case, like quoted identifiers. With never, they are converted to lower case on
+        /// PostgreSQL.
         quoting: Quoting = string("quote.sql.identifiers").default("always").low();
         /// Whether null is written as the default of the field's schema.
         replaces_null: bool = boolean("replace.null.with.default").default(true).low();
@@ -136,9 +137,10 @@ settings! {
     struct DebeziumConfig {
         /// The value's fields to leave out, each as FIELD or TOPIC:FIELD.
         excluded_fields: Vec<String> = list("field.exclude.list");
-        /// With basic, missing tables and columns are created.
+        /// The schema evolution mode. If it is set to basic, the connector creates missing tables and columns.
         evolution: Evolution = string("schema.evolution").default("none").high();
-        /// Without it, names are in lower case on PostgreSQL.
+        /// Whether table and column names keep their case, like quoted identifiers. If false, they are converted to lower case on
+        /// PostgreSQL.
         quotes: bool = boolean("quote.identifiers").default(false).low();
         /// The former name of collection.name.format.
         former_table_format: Named<String> = string("table.name.format").low();
@@ -169,9 +171,11 @@ pub(super) struct Settings {
     pub creates_tables: bool,
     pub adds_columns: bool,
     pub replaces_null: bool,
-    /// The text before a list of nullable fields with defaults, unless NULL is known to be kept.
+    /// The warning that NULL in an optional field may be replaced by the field's default; the affected fields are listed after it. Not
+    /// set if NULL is known to be preserved.
     pub null_warning: Option<String>,
-    /// Names are always quoted. This gives them the case that PostgreSQL would give them without quotes.
+    /// Whether table and column names are converted to the letter case that PostgreSQL gives to unquoted names. The generated SQL always
+    /// quotes names.
     folds_names: bool,
     included_fields: Vec<String>,
     excluded_fields: Vec<String>,
@@ -253,12 +257,13 @@ impl Settings {
         self.database.dialect()
     }
 
-    /// The identifier for a name from a record.
+    /// Converts a name from a record to a SQL identifier, lowercasing it if the settings require that.
     pub(super) fn identifier(&self, name: &str) -> String {
         if self.folds_names { name.to_ascii_lowercase() } else { name.to_owned() }
     }
 
-    /// Whether a field of a value in this topic is written. The primary key always is.
+    /// Whether the include and exclude lists allow this value field of `topic` to be written to the table. Primary key fields are written
+    /// regardless.
     pub(super) fn includes(&self, topic: &str, field: &str) -> bool {
         let of_topic = |entries: &[String]| -> Vec<bool> {
             let entries = entries.iter().map(|entry| entry.split_once(':').unwrap_or((topic, entry)));

@@ -1,4 +1,4 @@
-//! The text of the sink's statements. Parameters are in the order of the layout's columns, except in an update.
+//! Builds the JDBC sink's SQL statements. Except in an UPDATE, their parameters are in column order.
 
 use headwater_database::Dialect;
 

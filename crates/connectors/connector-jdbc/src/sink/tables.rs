@@ -184,8 +184,8 @@ fn may_be_computed(default: &Value) -> bool {
     }
 }
 
-/// The SQL literal of a schema's default. `None` also for the epoch and the nil UUID, which Debezium declares for defaults such as
-/// `now()`.
+/// Formats a schema's default value as a SQL literal. Returns `None` if there is no default, or if it is the Unix epoch or the nil UUID,
+/// which Debezium substitutes for computed defaults such as `now()`.
 fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     let value = schema.default_value()?;
     let meaning = LogicalType::of(schema);
@@ -211,8 +211,8 @@ fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     Some(match (encoder.cell(value, schema, meaning, column_type).ok()?, dialect) {
         // Quote an integer default, because for a boolean column PostgreSQL implicitly converts text but not an integer.
         (Cell::Integer(number), Dialect::Postgres) => format!("'{number}'"),
-        // Write such text as a binary literal: MySQL stores a default expression as text and parses it again, which can change its
-        // escapes and character set.
+        // Write text that has quotes, backslashes or non-ASCII characters as a binary literal. MySQL stores a default expression as text
+        // and parses it again, which can change its escapes and character set.
         (Cell::Text(text), Dialect::MySql) if !text.is_ascii() || text.contains(['\'', '\\']) => {
             format!("CONVERT({} USING utf8mb4)", dialect.literal(&Cell::Bytes(text.into_bytes())))
         }

@@ -33,7 +33,7 @@ type Route = (Arc<str>, Option<TableName>);
 struct Target {
     table: TableName,
     definition: Definition,
-    /// The number of the last batch for which the table's definition was read.
+    /// The sequence number of the record batch during which the table's definition was last read from the database.
     batch: u64,
     /// The mappings from record fields to columns, newest first.
     mappings: Vec<Mapping>,
@@ -48,7 +48,8 @@ pub(super) struct Task {
     partition_counts: HashMap<String, i32>,
     /// The number of `put` calls so far, used to detect the first use of a table within each call.
     batch: u64,
-    /// The duration of the last catalog queries for whether writes may be reordered. On MariaDB they open every table of the server.
+    /// How long the database catalog queries took when the task last checked whether writes may be reordered. They can be slow, because
+    /// MariaDB opens every table on the server for them.
     catalog_time: Duration,
     /// The average time of a statement in the last batch.
     statement_time: Duration,
@@ -135,7 +136,8 @@ impl Task {
         change.map(Some)
     }
 
-    /// The tables whose changes may be reordered. The catalog is queried only if that can save more time than it takes.
+    /// Returns the tables whose row changes may be reordered. Finding them takes a query of the database's catalog, so none are returned
+    /// unless reordering can save more time than that query takes.
     async fn independent_tables<'a>(&mut self, changes: &'a [Change]) -> Result<HashSet<&'a TableName>> {
         let mut independent = HashSet::new();
         let statements = match self.settings.insert_mode {

@@ -12,13 +12,13 @@ pub(super) enum LogicalType {
     Decimal {
         scale: i32,
     },
-    /// A struct of a scale and an unscaled value.
+    /// A decimal with a variable scale, represented as a struct of its scale and its unscaled value.
     VariableDecimal,
     /// Days since 1970.
     Date,
     /// A time of day, counted in the given unit since midnight.
     Time(Nanos),
-    /// A count of this unit since 1970, on a clock without a zone.
+    /// A timestamp without a time zone, as the number of the given time units since 1970.
     LocalTimestamp(Nanos),
     /// Kafka's Timestamp: milliseconds since 1970 in UTC.
     Instant,
@@ -65,7 +65,7 @@ impl LogicalType {
     }
 }
 
-/// The type of a new column.
+/// Chooses the SQL type with which to create a column for a Connect schema.
 pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> String {
     // Use a bounded, case-sensitive type for text keys: MySQL cannot index unbounded text, and by default ignores case in comparisons.
     let text = ["TEXT", if is_key { "VARCHAR(255) COLLATE utf8mb4_bin" } else { "LONGTEXT" }, "TEXT"];

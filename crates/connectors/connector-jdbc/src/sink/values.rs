@@ -11,13 +11,14 @@ use super::geometry;
 use super::types::LogicalType;
 use crate::time::{self, DAY, MILLISECOND, Nanos};
 
-/// The largest scale of PostgreSQL. It also bounds the text of a decimal.
+/// The largest decimal scale that PostgreSQL supports. The limit also bounds the length of a decimal's text form.
 const MAX_SCALE: u64 = 16_383;
 
 /// Debezium encodes PostgreSQL's `infinity` and `-infinity` timestamps as numbers of at least this magnitude.
 const INFINITY: u64 = 9_223_372_036_825_200_000;
 
-/// The days from 1970 to PostgreSQL's last date. Debezium sends infinite dates as counts beyond this.
+/// The number of days from 1970 to the latest date that PostgreSQL supports. Debezium encodes infinite dates as day counts beyond this
+/// limit.
 const MAX_DAYS: u64 = 2_145_042_905;
 
 /// Why a value cannot be written. It never quotes the value.
@@ -151,7 +152,8 @@ impl Encoder<'_> {
             (LogicalType::Duration, _, Some(micros)) => return Ok(Cell::Integer(micros)),
             (LogicalType::ZonedTimestamp, Value::String(text), _) => match time::parse_timestamp(text) {
                 Some(instant) if column != ColumnType::Text => time::timestamp_text(in_zone(instant)),
-                // Other text, such as `infinity`, is passed on for the database to validate.
+                // Pass the string on unchanged if the column is text or the string does not parse, such as `infinity`. The database
+                // validates it.
                 _ => Some(text.to_string()),
             },
             (LogicalType::ZonedTime, Value::String(text), _) if column == ColumnType::Time => {

@@ -235,8 +235,8 @@ impl Targets {
         Ok(())
     }
 
-    /// Reads the staging table's rows, each with the index of its record. Key values come from the matching target row, where the
-    /// collation may allow a different spelling.
+    /// Reads the rows of the verification's staging table, each with the index of the record that it came from. If the target table has a
+    /// matching row, its key values are used, because a collation can treat differently spelled keys as equal.
     async fn read_back(&mut self, staging: &Layout, layout: &Layout) -> Result<Vec<(usize, TableRow)>> {
         let dialect = self.connection.dialect();
         let key: Vec<_> = layout.columns[..layout.key_count].iter().map(|name| dialect.quote(name)).collect();

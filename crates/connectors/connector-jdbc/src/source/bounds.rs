@@ -16,7 +16,8 @@ pub(super) struct Position {
 }
 
 impl Position {
-    /// Reads an offset of Confluent's connector. `timestamp_nanos` is the whole fraction of the second.
+    /// Parses a source offset in the format of Confluent's JDBC connector. Its `timestamp_nanos` field is the entire fractional second,
+    /// including the milliseconds.
     pub(super) fn from_offset(offset: &Fields) -> Self {
         let instant = offset.integer("timestamp").map(|ms| match offset.integer("timestamp_nanos") {
             Some(nanos) if nanos > 0 => Nanos::from(ms.div_euclid(1000)) * SECOND + Nanos::from(nanos),
@@ -116,8 +117,8 @@ impl Order {
         Ok(position)
     }
 
-    /// The SQL condition for rows after `last` and before the timestamp of `end`; without a timestamp column, up to and including the
-    /// id of `end`.
+    /// Builds the SQL condition that selects the rows after position `last` and before the timestamp of `end`. Without a timestamp
+    /// column, it selects rows up to and including the incrementing id of `end`.
     pub(super) fn condition(&self, last: Position, end: Position) -> String {
         let after = |id: &str| last.id.map_or(format!("{id} IS NOT NULL"), |last| format!("{id} > {last}"));
         let Some(time) = &self.timestamp else {

@@ -19,7 +19,7 @@ use crate::time::{self, MILLISECOND, Nanos, SECOND};
 const BATCH_RECORDS: usize = 2000;
 const BATCH_BYTES: usize = 1 << 20;
 
-/// A wait for open transactions is reported after this time.
+/// How long the poller may wait for open database transactions before it reports the delay.
 const LONG_WAIT: Duration = Duration::from_secs(60);
 
 pub(super) type Batches = mpsc::Sender<Result<SourceBatch>>;
@@ -86,7 +86,7 @@ impl Poller {
         Ok(Some(order))
     }
 
-    /// Sends the rows that are new. Returns whether to poll again without a pause.
+    /// Queries the database for new rows and emits them as records. Returns whether to poll again without a pause.
     pub(super) async fn poll(
         &mut self,
         connection: &mut Connection,
@@ -201,7 +201,7 @@ impl Poller {
             let width = row.len() - key_count;
             let position = order.position(&row[width..])?;
             row.truncate(width);
-            // Rows can share a timestamp, so the offset advances to a position only after a row with a later position is read.
+            // Several rows can share a timestamp, so advance the source offset past a row only once a row that sorts later has been read.
             let is_new_position = newest != Some(position);
             self.last = newest.filter(|_| is_new_position).unwrap_or(self.last);
             let is_full = records.len() >= BATCH_RECORDS || bytes >= BATCH_BYTES;
@@ -228,7 +228,7 @@ impl Poller {
     }
 }
 
-/// The database's clock, which is the one that writes the timestamps.
+/// Reads the current time from the database server, because its clock is the one that sets the rows' timestamps.
 async fn database_time(connection: &mut Connection) -> Result<Nanos> {
     let sql = match connection.dialect() {
         Dialect::Postgres => "SELECT now()",

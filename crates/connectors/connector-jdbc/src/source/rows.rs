@@ -1,4 +1,4 @@
-//! Rows of a result as structs.
+//! Converts the rows of a SQL query result to Connect structs.
 
 use headwater_connect_data::{
     BigDecimal, ConnectError, Result, Schema, SchemaBuilder, SchemaType, Struct, Value,
@@ -46,7 +46,7 @@ fn field(column: ColumnType, settings: &Settings) -> SchemaBuilder {
             SchemaType::Int64
         }
         (ColumnType::Timestamp | ColumnType::Instant, _) => return SchemaBuilder::timestamp(),
-        // Kafka's Decimal has one scale for all values, so a decimal without a declared scale is text.
+        // Map a decimal column without a declared scale to a string, because Connect's Decimal type needs a fixed scale.
         (
             ColumnType::Decimal(None)
             | ColumnType::Text

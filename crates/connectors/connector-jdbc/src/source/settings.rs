@@ -14,7 +14,7 @@ use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
 pub(super) const WAIT_FOR_WRITERS: &str = "headwater.wait.for.writers";
 
-/// `None` if a setting is invalid.
+/// Reads from the connector's settings how often to look for new tables; `None` if any setting is invalid.
 pub(super) fn table_poll_interval(properties: &Properties) -> Option<Duration> {
     Some(SourceConfig::declaration().parse(properties).ok()?.tables.poll_interval)
 }
@@ -43,7 +43,7 @@ settings! {
         excluded_tables: Named<Vec<Regex>> = list("table.exclude.list");
         /// A LIKE pattern for PostgreSQL's schemas.
         schema_pattern: Option<String> = string("schema.pattern").low();
-        /// A LIKE pattern for MySQL's databases.
+        /// A SQL LIKE pattern that selects the MySQL databases whose tables are read.
         catalog_pattern: Option<String> = string("catalog.pattern").low();
         /// Whether tables, views or both are copied.
         types: Vec<TableType> = list("table.types").default("TABLE").low();
@@ -64,7 +64,7 @@ settings! {
         query: Option<String> = string("query");
         /// SQL appended to each query, such as LIMIT 1000.
         query_suffix: String = string("query.suffix").low();
-        /// Precedes a table's name in its topic's. With a query, the whole name.
+        /// The prefix that is added to a table's name to form its topic name. With a custom query, it is the whole topic name.
         topic_prefix: String = string("topic.prefix").high();
         .group("Mode");
         /// How new and changed rows are found.
@@ -77,11 +77,13 @@ settings! {
         incrementing_mapping: Named<Vec<String>> = list("incrementing.column.mapping").low();
         /// The timestamp columns by table, as PATTERN:[COLUMN|COLUMN].
         timestamp_mapping: Named<Vec<String>> = list("timestamp.columns.mapping").low();
-        /// Where to start, in milliseconds since 1970; -1 is the current time.
+        /// The timestamp from which the first query reads rows, in milliseconds since 1970; -1 means the current time.
         initial_timestamp_ms: Option<i64> = long("timestamp.initial").at_least(-1).low();
-        /// How old a row's timestamp must be before the row is read. A negative delay reads rows of the future.
+        /// How old a row's timestamp must be before the row is read. With a negative delay, rows whose timestamps are in the future are
+        /// read too.
         delay_ms: i64 = long("timestamp.delay.interval.ms").default(0);
-        /// Whether the mode's columns must be NOT NULL.
+        /// Whether a table's incrementing column, and at least one of its timestamp columns, must be declared NOT NULL if the mode uses
+        /// them. Rows without an incrementing value or a timestamp would be skipped.
         requires_not_null: bool = boolean("validate.non.null").default(true).low();
         /// Whether to wait for open transactions, whose rows could otherwise be skipped.
         waits_for_writers: bool = boolean(WAIT_FOR_WRITERS).default(true).low();
@@ -90,11 +92,11 @@ settings! {
         .group("Values");
         /// Which decimals become integers or doubles.
         numeric_mapping: Option<NumericMapping> = string("numeric.mapping");
-        /// The former way to say numeric.mapping=precision_only.
+        /// An older setting. Setting it to true is equivalent to numeric.mapping=precision_only.
         maps_by_precision: bool = boolean("numeric.precision.mapping").default(false).low();
         /// How timestamps are represented.
         granularity: Granularity = string("timestamp.granularity").default("connect_logical").low();
-        /// Each poll reads one snapshot of committed rows at all of these levels.
+        /// The transaction isolation level. It has no effect: at every accepted level, each poll reads one snapshot of committed rows.
         _isolation: String = string("transaction.isolation.mode")
             .default("DEFAULT")
             .one_of(&["DEFAULT", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"])
@@ -147,7 +149,7 @@ choices! {
     }
 }
 
-/// Names of columns, for all tables or by a pattern of the table's name.
+/// Selects columns for each table: a list of column names per table name pattern, and a default list for all other tables.
 pub(super) struct ColumnChoice {
     by_table: Vec<(Regex, Vec<String>)>,
     otherwise: Vec<String>,
@@ -188,7 +190,7 @@ pub(super) struct Settings {
     pub waits_for_writers: bool,
     pub poll_interval: Duration,
     pub numeric_mapping: NumericMapping,
-    /// Timestamps are plain counts of this unit, not Kafka's Timestamp.
+    /// If set, timestamps are produced as plain numbers in this time unit, instead of as Kafka Connect's Timestamp type.
     pub timestamp_unit: Option<Nanos>,
 }
 

@@ -33,7 +33,7 @@ impl Subject {
     pub(super) fn relation(&self, dialect: Dialect) -> String {
         match self {
             Self::Table(name) => dialect.quote_table(name),
-            // The line break is needed because the user's query may end in a SQL comment.
+            // Put the closing parenthesis on a new line, because the user's query may end in a SQL line comment.
             Self::Query(query) => format!("({query}\n) AS polled"),
         }
     }

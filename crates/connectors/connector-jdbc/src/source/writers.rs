@@ -62,13 +62,13 @@ async fn are_committed(
     if all == committed {
         return Ok(true);
     }
-    // Compare committed and uncommitted keys one by one, so that uncommitted changes that only remove rows from the range do not delay
-    // the poll.
+    // Compare the keys seen under READ COMMITTED and READ UNCOMMITTED one by one, so that the poll does not wait for transactions that
+    // only remove rows from the polled range.
     let mut second = Connection::open(database).await?;
     second.run(UNCOMMITTED).await?;
     let sql = format!("SELECT {keys} {rows} ORDER BY {keys}");
     let mut committed = connection.cursor(&sql).await?;
-    // Fetch the first committed row before starting the READ UNCOMMITTED query, because that fetch establishes this query's snapshot.
+    // Fetch a row from the query for committed rows first, so that its snapshot is taken before the READ UNCOMMITTED query starts.
     let mut candidate = committed.next().await?;
     let mut all = second.cursor(&sql).await?;
     while let Some(key) = all.next().await? {
@@ -83,8 +83,9 @@ async fn are_committed(
     Ok(true)
 }
 
-/// The query for transactions with a write lock on the table. An INSERT or UPDATE holds that lock from before it evaluates defaults
-/// until its transaction ends. The tables of a query or view are unknown, so writers of all tables count.
+/// Builds the PostgreSQL query that lists the transactions with a write lock on the polled table. An INSERT or UPDATE holds that lock
+/// from before it evaluates defaults until its transaction ends. If a custom query or a view is polled, its tables are unknown, so the
+/// writers of all tables are listed.
 fn lock_holders(subject: &Subject) -> String {
     let relation = match subject {
         Subject::Table(_) => {

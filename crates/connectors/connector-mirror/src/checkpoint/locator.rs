@@ -39,8 +39,9 @@ impl Locator {
         })
     }
 
-    /// Translates a source offset's location to a target offset. `None` if the location is after `target_end`, because its offset syncs
-    /// are newer than that offset or belong to a deleted topic.
+    /// Translates a source offset to a target offset, given its `location` among the offset syncs. Returns `None` if that location is
+    /// beyond the target's end offset, `target_end`: the syncs were then written after `target_end` was read, or belong to a deleted
+    /// topic.
     pub(crate) async fn translate(
         &mut self,
         flow: &Flow,

@@ -41,7 +41,7 @@ impl<S: Default + Send + 'static> Table<S> {
         Ok(Self { cluster, log: log.await.map_err(|error| cluster.error(error))?, state })
     }
 
-    /// Waits until the state has every record that was written before the call.
+    /// Waits until the in-memory state reflects every record that was written to its topic before the call.
     pub(crate) async fn refresh(&self) -> Result<()> {
         self.log.read_to_end().await.map_err(|error| self.cluster.error(error))
     }

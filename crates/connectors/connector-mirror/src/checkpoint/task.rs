@@ -1,4 +1,5 @@
-//! In each round the task translates every group's offsets, commits them in the target, and returns those that changed as checkpoints.
+//! The checkpoint connector's task. It periodically translates every group's offsets, commits them in the target cluster, and emits the
+//! changed ones as checkpoint records.
 
 use std::collections::BTreeMap;
 
@@ -95,8 +96,8 @@ impl CheckpointTask {
             let key = (group.id.clone(), flow.remote_partition(&source));
             let Some(&Extent { start, end }) = self.round.extents.get(&key.1) else { continue };
             let upstream = committed.offset;
-            // Translate the committed offset, taking this round's target end offset into account. An offset sync can exceed that end
-            // offset if it is newer than the round or belongs to a deleted topic.
+            // Translate the committed offset, taking into account the target end offset read for this round of checkpoints. An offset
+            // sync can exceed that end offset if it was written later or belongs to a deleted topic.
             let downstream = match &mut self.locator {
                 // For a group without members, translate the offset without using the previous checkpoint, which may refer to the target
                 // topic of an earlier trial migration.

@@ -81,8 +81,8 @@ impl Monitor {
             let is_equivalent = (target.start..=target.end).contains(&committed)
                 && self.locator.target.first(&remote, between).await?.is_none();
             if !is_equivalent {
-                // Keep waiting if the checkpoint task can still correct the group's offset: it moves offsets forward, and backward only
-                // from one that it committed itself.
+                // Keep waiting if the checkpoint task can still correct the group's offset in the target cluster. That task can advance
+                // any offset, but rewinds only an offset that it committed itself.
                 if committed < expected
                     || checkpoint.is_none_or(|(from, to)| from != upstream || to == committed)
                 {

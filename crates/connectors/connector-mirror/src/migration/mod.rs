@@ -1,4 +1,5 @@
-//! `headwater mirror`: the settings of its two connectors, and the state that tells when consumers can switch.
+//! Cluster migration with `headwater mirror`: the settings of its source and checkpoint connectors, and the status that shows when
+//! consumers can switch to the target cluster.
 
 mod groups;
 mod monitor;
@@ -37,7 +38,7 @@ pub struct Request {
 }
 
 impl Request {
-    /// The settings of the source connector and of the checkpoint connector. It connects to both clusters.
+    /// Builds the configurations of the mirror's source connector and checkpoint connector. This call connects to both clusters.
     ///
     /// # Errors
     /// A setting is invalid, or a cluster does not respond or refuses the credentials.
@@ -135,7 +136,7 @@ fn fail_on_warning(flow: &Flow) -> Result<()> {
         .map_or(Ok(()), |warning| Err(ConnectError::fatal(warning)))
 }
 
-/// How far a consumer group is on its way to the target.
+/// A consumer group's progress in migrating to the target cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupState {
     /// The group has members in the source cluster.
@@ -151,7 +152,7 @@ pub enum GroupState {
 /// The state of a mirror at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// The topics that the settings select.
+    /// The number of source topics that are selected for mirroring.
     pub topics: usize,
     /// The number of partitions of the selected topics.
     pub partitions: usize,
@@ -184,7 +185,8 @@ pub struct Status {
     pub progress: Progress,
     /// Partitions that the mirror has stopped copying.
     pub failures: BTreeSet<String>,
-    /// Missing or extra records, and groups that would skip records.
+    /// Messages about differences between the clusters: records that are missing or extra in the target, and consumer groups that would
+    /// skip records there.
     pub differences: BTreeSet<String>,
     /// Findings that do not prevent consumers from switching clusters.
     pub notes: BTreeSet<String>,

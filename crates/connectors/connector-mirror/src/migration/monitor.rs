@@ -81,8 +81,8 @@ impl Monitor {
         })
     }
 
-    /// Reports the mirror's progress like [`Monitor::watch_status`], but without the explanatory messages. A mirror whose clusters differ
-    /// is not reported as caught up.
+    /// Reports the mirror's progress like [`Monitor::watch_status`], but without the explanatory messages. The mirror is not reported as
+    /// caught up while differences between the source and target clusters remain.
     ///
     /// # Errors
     /// As [`Monitor::watch_status`].
@@ -98,8 +98,8 @@ impl Monitor {
         Self::watch_status(connector, stored, |outcome| report(outcome.map(progress))).await
     }
 
-    /// Reports the status or an outage twice a second, until `report` returns false. `stored` reads the committed offsets of the
-    /// source connector, whose settings are `connector`.
+    /// Calls `report` twice a second with the mirror's status or an outage error, until it returns false. `connector` has the source
+    /// connector's settings, and `stored` reads its committed offsets.
     ///
     /// # Errors
     /// Any error but an outage, such as a topic or group that cannot be read.
@@ -160,8 +160,8 @@ impl Monitor {
         stored: &SourceOffsets,
         status: &mut Status,
     ) -> Result<BTreeMap<TopicPartition, MirroredPartition>> {
-        // Read the offset syncs after the stored source offsets and before the target's offsets, so that each is at least as recent as
-        // the previous one.
+        // Read in this order, so that each is at least as recent as the one before: the stored source offsets, the offset syncs, and then
+        // the target cluster's offsets.
         self.syncs.refresh().await?;
         let synced_ends = BTreeMap::from_iter(
             self.syncs.state().iter().map(|(partition, map)| (partition.clone(), map.downstream_end())),
@@ -177,8 +177,8 @@ impl Monitor {
             let remote = self.flow.remote_partition(partition);
             let target = targets.get(&remote).copied();
             let position = Position::read(stored.get(&source_partition(&self.flow, partition)));
-            // Ignore the stored position if the task has not yet noticed a recreated or truncated topic, or the deletion of unread
-            // records.
+            // Ignore the mirror task's stored position if it is outdated: the topic was recreated or truncated, or unread records were
+            // deleted, and the task has not noticed yet.
             let is_outdated = position.next_offset > 0
                 && (is_other_topic(position.topic_id, topics[&partition.topic].id)
                     || !(source.start..=source.end).contains(&position.next_offset)
@@ -222,7 +222,7 @@ impl Monitor {
         Ok(partitions)
     }
 
-    /// Describes the mirrored records that the source has and the target has lost.
+    /// Checks whether the target partition has lost mirrored records that the source still has. If so, returns a message about the loss.
     async fn find_loss(
         &mut self,
         partition: &TopicPartition,

@@ -1,4 +1,4 @@
-//! The topic settings in which the copies differ from the source.
+//! Finds the topic settings that differ between mirrored topics and their source topics.
 
 use std::collections::BTreeMap;
 

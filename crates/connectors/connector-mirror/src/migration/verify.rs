@@ -18,7 +18,8 @@ struct Summary {
     checksum: u64,
 }
 
-/// Reads every mirrored partition in both clusters. `connector` has the settings of either connector.
+/// Verifies a migration by comparing every mirrored partition between the source and target clusters. `connector` is the configuration of
+/// either the source connector or the checkpoint connector.
 ///
 /// # Errors
 /// A cluster cannot be read. A partition that differs is a failure in the result.

@@ -1,4 +1,4 @@
-//! Gives the client a newly signed token for each authentication.
+//! Supplies the Kafka client with a newly signed Amazon MSK IAM token each time that it authenticates.
 
 use std::sync::LazyLock;
 

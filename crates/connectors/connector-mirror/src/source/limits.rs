@@ -48,8 +48,8 @@ pub(super) struct Limits {
     max_after_ms: i64,
     requires_key: bool,
     replaces_timestamps: bool,
-    /// Whether compression must be enabled on the target topic when compressed source records arrive. Neither the producer nor the topic
-    /// compresses, so the copy could exceed `retention.bytes`.
+    /// Whether compression must be enabled on the target topic when compressed source records arrive. This is needed if neither the
+    /// producer nor the target topic compresses, because the uncompressed copy could exceed `retention.bytes`.
     needs_codec: bool,
 }
 

@@ -35,7 +35,8 @@ fn flow(properties: &Properties, context: &Context) -> Result<Flow> {
     Ok(Flow::new(&SourceConfig::declaration().parse(properties)?.flow, context))
 }
 
-/// The source partition under which the offset of the last copied record is stored. The order of its fields is Java's.
+/// Builds the Connect source partition under which the offset of the last copied record is stored. Its fields are in the same order as in
+/// Java's MirrorMaker 2.
 pub(crate) fn source_partition(flow: &Flow, partition: &TopicPartition) -> Fields {
     let cluster = Fields::new().with("cluster", flow.naming.source_alias.as_str());
     cluster.with("partition", partition.partition.0).with("topic", partition.topic.as_str())

@@ -19,7 +19,7 @@ pub(crate) struct Position {
     pub deleted: i64,
     /// The number of times that the source partition was truncated, losing records that were already mirrored.
     pub truncations: i64,
-    /// How often the source's topic was recreated.
+    /// The number of times that the source topic was recreated.
     pub recreations: i64,
     /// When and why a task stopped copying the partition. The next task tries again.
     pub stopped: Option<(i64, String)>,

@@ -11,8 +11,8 @@ use crate::flow::Flow;
 use crate::formats::{OffsetSync, partition};
 use crate::offset_map::Run;
 
-/// If one commit has more contiguous offset ranges than this for a partition, offset syncs are written only every `offset.lag.max`
-/// records. Otherwise a heavily compacted topic would need one for each record.
+/// The maximum number of contiguous offset ranges, per partition and commit, that each get their own offset sync. With more ranges,
+/// offset syncs are written only every `offset.lag.max` records; otherwise a heavily compacted topic would need one for each record.
 const MAX_EXACT_RUNS: usize = 64;
 
 pub(super) struct SyncWriter {

@@ -147,7 +147,8 @@ impl MirrorTask {
         Ok(())
     }
 
-    /// Partitions without a stored offset start where `auto.offset.reset` points. [`Self::seek`] handles `earliest`, the default.
+    /// Applies `auto.offset.reset` to partitions without a stored offset. Does nothing for the default, `earliest`, which [`Self::seek`]
+    /// handles.
     async fn apply_reset_policy(&mut self, offsets: &SourceOffsets) -> Result<()> {
         let given = client_settings(&self.flow.config.properties, Cluster::Source, "consumer");
         if given.get("auto.offset.reset").is_none_or(|policy| policy.trim() == "earliest") {

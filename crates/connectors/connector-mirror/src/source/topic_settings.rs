@@ -44,8 +44,8 @@ impl SettingRules {
         if entry.read_only || entry.is_sensitive || self.excluded.matches(&entry.name) {
             return None;
         }
-        // Kafka's default exclude list names the timestamp limits with the broker prefix `log.`. A migration copies these limits, and
-        // raises them only if a record needs it.
+        // Also match the timestamp limits under their `log.` prefixed names, which Kafka's default exclude list uses. Skip this in
+        // migration mode, which copies these limits and raises them only if a record needs it.
         if !self.is_migration
             && entry.name.starts_with("message.timestamp.")
             && self.excluded.matches(&format!("log.{}", entry.name))
@@ -67,7 +67,8 @@ impl SettingRules {
             .collect()
     }
 
-    /// The settings that differ. Those that the target does not know are left out.
+    /// Returns the setting changes needed to bring the target topic in line with the source topic. Settings that the target cluster does
+    /// not know are skipped.
     fn changes<'a>(&self, source: &'a [Entry], target: &[Entry]) -> Vec<(&'a str, Option<&'a str>)> {
         let change = |entry: &'a Entry| {
             let (wanted, current) = (self.wanted(entry)?, target.iter().find(|it| it.name == entry.name)?);

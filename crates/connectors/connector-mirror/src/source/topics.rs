@@ -59,7 +59,7 @@ impl Topic {
     }
 }
 
-/// A cluster's topics that `accepts` accepts, by name.
+/// Lists a cluster's topics that pass the filter `accepts`, keyed by name.
 pub(crate) async fn list(
     flow: &Flow,
     (cluster, admin): (Cluster, &SharedAdmin),
@@ -113,7 +113,8 @@ pub(crate) async fn extents(
     Ok(ends.into_iter().filter_map(extent).collect())
 }
 
-/// Returns the source's topics that have all their partitions in the target. The others get a warning.
+/// Creates missing topics and partitions in the target cluster. Returns the source topics that are ready to be mirrored, and logs a
+/// warning for the others.
 pub(super) async fn prepare_target(
     flow: &Flow,
     config: &SourceConfig,

@@ -27,7 +27,7 @@ pub fn parse_document(text: &str) -> Result<Document> {
     into_document(parse(text)?)
 }
 
-/// An array of documents, such as a pipeline. An empty text has none.
+/// Parses an Extended JSON array of documents, such as an aggregation pipeline. Empty text gives an empty list.
 pub fn parse_documents(text: &str) -> Result<Vec<Document>> {
     if text.trim().is_empty() {
         return Ok(Vec::new());

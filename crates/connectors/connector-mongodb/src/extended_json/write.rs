@@ -23,7 +23,7 @@ pub enum Mode {
     Strict,
     Relaxed,
     Canonical,
-    /// Relaxed, with plain strings for ids, dates, decimals, binary data and symbols.
+    /// MongoDB's relaxed Extended JSON, except that object ids, dates, decimals, binary data and symbols are plain strings.
     Simplified,
 }
 

@@ -1,4 +1,5 @@
-//! `change.data.capture.handler`: applies change events instead of storing them.
+//! Implements `change.data.capture.handler`: the sink applies change events to the collection as inserts, updates and deletes, instead of
+//! storing each event as a document.
 
 use headwater_connect_data::{ConnectError, Result};
 use mongodb::bson::{Bson, Document, doc};
@@ -10,7 +11,7 @@ use crate::extended_json::{parse, parse_document};
 
 #[derive(Clone, Copy, Debug)]
 pub enum Handler {
-    /// The events of MongoDB's own source connector.
+    /// Handles change events in the format of MongoDB's official source connector.
     ChangeStream,
     DebeziumMongoDb,
     DebeziumSql,

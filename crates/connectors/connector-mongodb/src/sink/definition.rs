@@ -105,7 +105,7 @@ settings! {
     pub struct ProjectionConfig {
         /// Whether the listed fields are kept or removed.
         kind: Named<ProjectionType> = string("projection.type").default("").low();
-        /// The paths of those fields.
+        /// The paths of the fields that the projection keeps or removes.
         paths: Vec<String> = list("projection.list").low();
     }
 }
@@ -127,11 +127,12 @@ impl Projections {
 }
 
 settings! {
-    /// `kind` is `database` or `collection`.
+    /// The settings that name the record fields from which the target database or collection name is read. `kind` is `database` or
+    /// `collection`.
     pub struct NameFields(kind: &str) {
-        /// The path of that field in the key.
+        /// The path of the field in the record key that holds the name of the target database or collection.
         key: Named<Option<String>> = string(format!("namespace.mapper.key.{kind}.field")).low();
-        /// The path of that field in the value.
+        /// The path of the field in the record's value that contains the name of the target database or collection.
         value: Named<Option<String>> = string(format!("namespace.mapper.value.{kind}.field")).low();
     }
 }
@@ -144,60 +145,62 @@ settings! {
         database: Named<Option<String>> = string("database").high();
         /// The collection to write to. By default it has the topic's name.
         collection: Option<String> = string("collection").high();
-        /// Whether fields of a record name its database and collection.
+        /// How the target database and collection are chosen: from the connector's settings, or from fields of each record.
         mapper: Mapper = string("namespace.mapper").default(Mapper::Default).low();
-        /// Whether a record without such a field is an error.
+        /// Whether it is an error if a record lacks a field from which namespace.mapper takes the database or collection name.
         requires_name_fields: bool = boolean("namespace.mapper.error.if.invalid").default(false).low();
         database_fields: NameFields = NameFields::declaration("database");
         collection_fields: NameFields = NameFields::declaration("collection");
         /// Makes the collection a time series with this time field.
         time_field: Option<String> = string("timeseries.timefield").low();
-        /// Its field for metadata.
+        /// The metadata field of the time series collection.
         meta_field: Option<String> = string("timeseries.metafield").low();
-        /// Its granularity.
+        /// The granularity of the MongoDB time series collection.
         granularity: Option<String> = string("timeseries.granularity")
             .default("")
             .one_of(&["", "seconds", "minutes", "hours"])
             .low();
-        /// When its documents expire; 0 is never.
+        /// The number of seconds after which documents in the time series collection expire; 0 means never.
         expiry_s: i64 = long("timeseries.expire.after.seconds").default(0).at_least(0).low();
-        /// Whether milliseconds and ISO 8601 text in the time field become dates.
+        /// Whether a value in the time series' time field is converted to a BSON date if it is epoch milliseconds or ISO 8601 text.
         converts_time: bool = boolean("timeseries.timefield.auto.convert").default(false).low();
         .group("Writes");
-        /// The _id of a value that has none.
+        /// How a document's _id is chosen if the record's value has none.
         id_class: IdClass = string("document.id.strategy").default(IdClass::ObjectId);
-        /// Whether it also replaces a value's _id.
+        /// Whether the id from document.id.strategy replaces an _id field that the record value already has.
         overwrites_ids: bool = boolean("document.id.strategy.overwrite.existing").default(false);
-        /// The type of a generated UUID.
+        /// The format in which a generated UUID is stored as a document's id.
         uuid_format: UuidFormat = string("document.id.strategy.uuid.format").default("string").low();
         /// How a value is written. By default it replaces the document with its _id.
         write_model: WriteModel = string("writemodel.strategy").default(WriteModel::Default);
         /// Whether a tombstone deletes the document with its key.
         deletes: Named<bool> = boolean("delete.on.null.values").default(false);
-        /// How that document is found.
+        /// The strategy for finding the document that a tombstone deletes.
         delete_model: DeleteModel = string("delete.writemodel.strategy").default(DeleteModel::Default).low();
-        /// Applies change events of this format instead of storing them.
+        /// The handler class for a change data capture format. If set, records are treated as change events and applied to the
+        /// collection, instead of being stored as documents.
         handler: HandlerClass = string("change.data.capture.handler").default("");
         .group("Processors");
-        /// What changes a document before it is written.
+        /// The post-processors that modify each document before it is written.
         processors: Vec<ProcessorClass> = list("post.processor.chain")
             .default(ProcessorClass::AddId)
             .validator(Validator::OneOf(ProcessorClass::NAMES))
             .low();
-        /// A JSON array of objects with oldName and newName.
+        /// The fields to rename, as a JSON array of objects that each have an oldName and a newName.
         renamed_fields: Named<String> = string("field.renamer.mapping").low();
-        /// A JSON array of objects with regexp, pattern and replace.
+        /// Rules that rename fields by regular expression, as a JSON array of objects with the members regexp, pattern and replace.
         renaming_patterns: Named<String> = string("field.renamer.regexp").low();
         projections: Projections = Projections::declaration();
         id_projections: Projections = Projections::declaration().prefixed("document.id.strategy.partial.");
         .group("Other");
         /// The most writes in one command; 0 leaves it to the connector.
         batch_size: usize = int("max.batch.size").default(0).at_least(0).low();
-        /// After how many commands the task waits.
+        /// For rate limiting, the number of MongoDB commands that the task sends between pauses.
         commands_between_pauses: u64 = int("rate.limiting.every.n").default(0).at_least(0).low();
-        /// How many milliseconds it then waits.
+        /// How many milliseconds the task pauses after every rate.limiting.every.n commands.
         pause: Duration = int("rate.limiting.timeout").default(0).at_least(0).low();
-        /// With all or data, a record that cannot be written is skipped. An outage is always retried.
+        /// The error tolerance for writes to MongoDB. If set to all or data, a record that cannot be written is skipped. Writes that fail
+        /// because of an outage are always retried.
         mongo_tolerance: Named<Option<MongoTolerance>> = string("mongo.errors.tolerance").low();
         tolerance: ErrorTolerance = ErrorTolerance::declaration();
         dead_letter_topic: Option<String> = external("errors.deadletterqueue.topic.name");

@@ -37,7 +37,8 @@ impl IdStrategy {
         })
     }
 
-    /// Builds a partial key or value id strategy. Without its own projection settings, it uses those of the post processors.
+    /// Builds the strategy that derives a document's `_id` from selected fields of the record's key or value. If the strategy has no
+    /// projection settings of its own, the sink's general key or value projection selects the fields.
     fn partial(config: &SinkConfig, part: Part) -> Result<Self, ConfigProblem> {
         let own = config.id_projections.of(part);
         let general = config.projections.of(part);
@@ -51,7 +52,7 @@ impl IdStrategy {
         }
     }
 
-    /// Whether a tombstone's key identifies a document.
+    /// Whether this strategy derives the document id from the record key, so that a tombstone can identify the document to delete.
     pub fn uses_key(&self) -> bool {
         matches!(
             self,

@@ -21,7 +21,7 @@ pub struct Settings {
     pub deployment: Deployment,
     /// Whether the sink task skips bad records itself, because reporting them to the worker would fail the task.
     pub skips_bad_records: bool,
-    /// The settings for topics without overrides; `None` if only the overrides name a database.
+    /// The settings for topics without per-topic overrides; `None` if a database is configured only in those overrides.
     default: Option<TopicSettings>,
     overridden: BTreeMap<String, TopicSettings>,
 }
@@ -33,7 +33,7 @@ impl Settings {
         let config = declaration.parse(properties)?;
         let mut by_topic: BTreeMap<String, Properties> = BTreeMap::new();
         for (name, value) in config.overrides.clone() {
-            // Topic names and setting names both contain dots, so each dot is tried as the separator.
+            // An override is named `TOPIC.SETTING`. Both parts can contain dots, so try each dot as the separator.
             let mut splits = name.match_indices('.').map(|(at, _)| (&name[..at], &name[at + 1..]));
             let split = splits.find(|(_, setting)| definition.setting(setting).is_some());
             let Some((topic, setting)) = split
@@ -149,7 +149,7 @@ pub struct TopicSettings {
     has_business_key: bool,
     /// How a tombstone deletes a document: `Some(true)` by business key, `Some(false)` by `_id`. `None` if tombstones do not delete.
     tombstones: Option<bool>,
-    /// The options of `create` for a time series.
+    /// The options for MongoDB's `create` command, if the target is a time series collection.
     pub time_series: Option<Document>,
     pub batch_size: usize,
     /// The write rate limit: the number of commands between pauses, and the length of each pause.

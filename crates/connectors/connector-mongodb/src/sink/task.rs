@@ -1,4 +1,5 @@
-//! Sends consecutive writes of one kind and collection as one ordered command, and finds the records that the server refuses.
+//! The MongoDB sink task. It sends consecutive writes of the same type to the same collection as one ordered write command, and
+//! identifies the records that the server rejects.
 
 use std::collections::HashSet;
 use std::ops::ControlFlow;
@@ -16,13 +17,13 @@ use crate::connection::{Namespace, classify, code, invalid_bson, is_transient};
 /// The maximum size of the statements in one write command: half of MongoDB's 16 MiB limit.
 const MAX_COMMAND_BYTES: usize = 8 * 1024 * 1024;
 const NAMESPACE_EXISTS: i32 = 48;
-/// With these codes one statement fails a whole command: `BadValue`, `FailedToParse`, `TypeMismatch`, `Overflow`, `InvalidBSON`,
-/// `InvalidNamespace` and `BSONObjectTooLarge`.
+/// The MongoDB error codes with which a single invalid statement makes a whole write command fail: `BadValue`, `FailedToParse`,
+/// `TypeMismatch`, `Overflow`, `InvalidBSON`, `InvalidNamespace` and `BSONObjectTooLarge`.
 const STATEMENT_CODES: [i32; 7] = [2, 9, 14, 15, 22, 73, 10334];
 /// MongoDB error codes that would fail every write, not just one record: `Unauthorized`, and exceeded Atlas or server quotas.
 const TARGET_CODES: [i32; 3] = [13, 8000, 12501];
 
-/// A write, with the index of its record in the `put`.
+/// A MongoDB write operation, with the index of its record in the batch passed to the sink task's `put`.
 struct PlannedWrite<'a> {
     index: usize,
     settings: &'a TopicSettings,
@@ -118,8 +119,8 @@ impl SinkTask for Task {
     }
 }
 
-/// Computes [`PlannedWrite::prefix`], the number of leading records that are fully written, after each of the writes with these record
-/// indexes.
+/// For each planned write, computes how many records at the start of the batch are fully written once it completes
+/// ([`PlannedWrite::prefix`]). `indexes` holds each write's record index, in execution order.
 pub(super) fn prefixes(indexes: &[usize]) -> Vec<Option<usize>> {
     let ends = indexes.iter().scan(0, |end, index| {
         *end = (index + 1).max(*end);
@@ -144,7 +145,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Writes a sequence of planned statements. Returns `Break` if the current `put` must end.
+    /// Sends a sequence of write statements to one MongoDB collection, in batches. Returns `Break` if the sink task's current `put` call
+    /// must end.
     async fn write_run(
         &mut self,
         mut run: &[PlannedWrite<'_>],

@@ -1,11 +1,11 @@
-//! One statement of an `insert`, `update` or `delete` command. Nothing in a record can become an operator.
+//! Builds one statement of a MongoDB `insert`, `update` or `delete` command. Record data is never interpreted as a MongoDB operator.
 
 use headwater_connect_data::{ConnectError, Result};
 use mongodb::bson::{Bson, Document, RawDocumentBuf, doc};
 
 use crate::connection::invalid_bson;
 
-/// The server's limit for a document.
+/// MongoDB's maximum document size, in bytes.
 const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +32,8 @@ impl Write {
         Self::update(key, document, true)
     }
 
-    /// Builds an update statement. `operators` are built by the connector itself.
+    /// Builds a MongoDB update statement for the document with `key`. The update `operators` are not checked, because the connector
+    /// itself builds them.
     pub fn update(key: Document, operators: Document, upserts: bool) -> Result<Self> {
         Self::new(Command::Update, &doc! { "q": filter(key)?, "u": operators, "upsert": upserts })
     }

@@ -44,7 +44,8 @@ impl Cursor {
         Ok(cursor)
     }
 
-    /// Reads the next batch unless documents are left. A request that takes longer than a poll continues in the next call.
+    /// Fetches the MongoDB cursor's next batch if no documents are buffered. If the request outlasts the poll timeout, returns without
+    /// documents; the next call continues the same request.
     pub async fn fill(&mut self) -> Result<()> {
         if !self.documents.is_empty() {
             return Ok(());

@@ -49,11 +49,12 @@ struct Source {
     format: Box<dyn Format>,
 }
 
-/// The records and offsets of one Java connector.
+/// Builds source records and source offsets in the format of a particular Java MongoDB connector, for compatibility with it.
 trait Format: Send + Sync {
     fn partition(&self) -> Fields;
 
-    /// The stream position in a source offset; `None` if it has none, and the connector starts anew.
+    /// Extracts the change stream position from a source offset. Returns `None` if there is none; the connector then starts as on its
+    /// first run.
     fn position(&self, offset: &Fields) -> Result<Option<Position>>;
 
     /// The source offset for a stream position; `None` if the offset format cannot express it.
@@ -62,10 +63,12 @@ trait Format: Send + Sync {
     /// Whether a snapshot looks for collections in this database.
     fn includes_database(&self, database: &str) -> bool;
 
-    /// The stages after the one that sorts a collection by `_id`. None if the snapshot leaves it out.
+    /// Returns the aggregation pipeline stages that a snapshot applies after sorting the collection by `_id`. Returns `None` if the
+    /// collection is excluded from the snapshot.
     fn snapshot_stages(&self, namespace: &Namespace) -> Option<Vec<Document>>;
 
-    /// The original `_id` in a result of those stages. Without it, an interrupted snapshot repeats the collection.
+    /// Extracts the document's original `_id` from a result of the snapshot's aggregation pipeline. If it is unavailable, an interrupted
+    /// snapshot reads the whole collection again.
     fn snapshot_id<'a>(&self, result: &'a RawDocument) -> Option<RawBsonRef<'a>>;
 
     fn read(

@@ -75,7 +75,7 @@ impl StreamSpec {
         Ok((database, command))
     }
 
-    /// Whether an update's document is looked up when the event is read.
+    /// Whether MongoDB adds the current full document to each update event when the event is read (`fullDocument: updateLookup`).
     pub fn looks_up_documents(&self) -> bool {
         self.options.get_str("fullDocument").is_ok_and(|mode| mode == "updateLookup")
     }
@@ -142,7 +142,7 @@ impl Stream {
         Ok(Self { cursor, fragments: Fragments::default(), resume })
     }
 
-    /// The server has closed the stream, because what it watched was dropped or renamed.
+    /// Whether the server has closed the change stream, because the watched collection or database was dropped or renamed.
     pub fn is_closed(&self) -> bool {
         self.cursor.is_exhausted
     }

@@ -169,7 +169,8 @@ impl Query {
     }
 }
 
-/// Where the event starts and ends in its file. Those inside a compressed transaction, and some of MariaDB's, have no position.
+/// Returns the event's start and end positions in its binlog file; `None` for events inside a compressed transaction and for some MariaDB
+/// events, which have no position.
 pub fn extent(event: &Event) -> Option<(u64, u64)> {
     let (end, size) = (event.header().log_pos(), event.header().event_size());
     (end != 0).then(|| (end.wrapping_sub(size).into(), end.into()))

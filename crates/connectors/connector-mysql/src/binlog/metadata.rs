@@ -12,7 +12,8 @@ use crate::schema::{Column, Family};
 use crate::types::Charset;
 
 const SIGNEDNESS: u8 = 1;
-/// The metadata field types for text collations: a default collation with exceptions, or one collation per column.
+/// The two type codes of binlog table map metadata that give text columns' collations: one for a default collation with exceptions, and
+/// one for a list with a collation per column.
 const TEXT_COLLATIONS: [u8; 2] = [2, 3];
 const COLUMN_NAMES: u8 = 4;
 const SET_LABELS: u8 = 5;
@@ -37,7 +38,8 @@ impl Metadata {
         from_fn(|| reader.string()).map(|name| String::from_utf8_lossy(name).into_owned()).collect()
     }
 
-    /// Corrects `columns` from the metadata. Their types must match the table map. `charsets` has the character set of each collation.
+    /// Updates `columns` from the optional metadata of a binlog table map event, such as signedness and character sets. The column types
+    /// must match those in the event. `charsets` maps each collation id to its character set.
     pub fn correct(&self, columns: &mut [Column], charsets: &HashMap<u16, String>, is_mariadb: bool) {
         // Stop at the first column of unknown type. Each metadata field lists only columns of certain types, so later entries cannot be
         // matched to columns.

@@ -28,7 +28,7 @@ const CANNOT_READ_BINLOG: u16 = 1236;
 const SAME_SERVER_ID: u16 = 4052;
 
 pub enum Error {
-    /// The server's reason why it cannot continue from the position.
+    /// The server cannot stream the binlog from the requested position. Holds the server's error message.
     Unavailable(String),
     Other(ConnectError),
 }
@@ -49,7 +49,8 @@ impl From<mysql_async::Error> for Error {
     }
 }
 
-/// An unavailable binlog is retriable, because the restarted task checks whether the position is really lost.
+/// Converts a binlog error to a connector error. An unavailable binlog is retriable, because the restarted task checks whether the server
+/// has really lost the stored binlog position.
 impl From<Error> for ConnectError {
     fn from(error: Error) -> Self {
         match error {
@@ -133,11 +134,11 @@ impl ChangedTables {
     }
 }
 
-/// Why the server cannot continue from `position`, if it cannot.
+/// Checks that MySQL can still stream its binlog from `position`. Returns the reason if it cannot.
 pub async fn missing(settings: &Settings, server: &Server, position: &Position) -> Result<Option<String>> {
     let mut binlog = Binlog::open(settings, server, position, 0).await?;
-    // Read three events, because the server sends the rotate event before it opens the file, and the format description before it
-    // seeks.
+    // Read three events to verify the position. The first two prove nothing: MySQL sends the rotate event before it opens the binlog
+    // file, and the format description before it seeks to the position.
     for _ in 0..3 {
         match binlog.next().await {
             Ok(Some(_)) => {}

@@ -158,7 +158,7 @@ impl Storage {
     }
 }
 
-/// The event that precedes the rows of a table.
+/// The binlog's table map event, which describes a table for the row events that follow it.
 #[derive(Clone, Copy, Debug)]
 pub struct TableMap<'a> {
     /// The numeric id by which row events refer to the table.
@@ -188,7 +188,7 @@ impl<'a> TableMap<'a> {
     }
 }
 
-/// The columns of a table, as the log describes them.
+/// The columns of a table as the binlog describes them.
 #[derive(Debug)]
 pub struct Layout {
     columns: Vec<Storage>,
@@ -230,7 +230,7 @@ fn is_set(bitmap: &[u8], index: usize) -> bool {
     bitmap[index / 8] >> (index % 8) & 1 == 1
 }
 
-/// An event with the images of some rows of one table. An update has two for each row.
+/// A binlog rows event, which contains changed rows of one table. An update has a before image and an after image for each row.
 #[derive(Clone, Copy, Debug)]
 pub struct Rows<'a> {
     pub table_number: u64,

@@ -4,7 +4,8 @@ use super::{Alteration, Place};
 use crate::schema::{Column, Definition, UniqueIndex, is_same_name};
 
 impl Definition {
-    /// Applies ALTER TABLE clauses. `None` if they do not fit the stored definition, which means that it was wrong.
+    /// Applies ALTER TABLE clauses to the stored table definition. Returns `None` if they cannot be applied, which means that the stored
+    /// definition did not match the real table.
     pub fn altered(&self, alterations: &[Alteration], database_charset: &str) -> Option<Self> {
         let mut table = Self { columns: Vec::new(), ..self.clone() };
         table.keep_columns(self, alterations)?;
@@ -78,7 +79,8 @@ impl Definition {
         Some(())
     }
 
-    /// Inserts the new and the moved columns. AFTER names a column of the new table.
+    /// Inserts the columns that an ALTER TABLE statement adds or moves. An AFTER clause refers to a column of the altered table, not of
+    /// the original.
     fn place_columns(&mut self, old: &Self, alterations: &[Alteration]) -> Option<()> {
         for alteration in alterations {
             let (column, place) = match alteration {
@@ -142,7 +144,7 @@ impl Definition {
         }
     }
 
-    /// A table without a key gets its first unique index whose columns are NOT NULL.
+    /// If the table has no primary key, uses the first unique index whose columns are all NOT NULL as its key.
     fn choose_key(&mut self) {
         let is_required =
             |name: &String| self.position(name).is_some_and(|index| self.columns[index].is_required);

@@ -8,7 +8,7 @@ use crate::schema::{Column, Family};
 /// The default value that Debezium reports for CURRENT_TIMESTAMP.
 const EPOCH: &str = "1970-01-01 00:00:00";
 
-/// The names of more than one word, longer ones first.
+/// The MySQL column type names that consist of several words, with longer names first.
 const LONG_TYPE_NAMES: [&str; 14] = [
     "NATIONAL CHARACTER VARYING",
     "NATIONAL CHAR VARYING",
@@ -132,7 +132,8 @@ impl Parser<'_> {
         Some(())
     }
 
-    /// The text of a literal; for a bit value its binary digits. None for NULL, a hexadecimal literal or an expression.
+    /// Parses a column's DEFAULT value, and returns the literal's text, or the binary digits of a bit value. Returns `None` for NULL, a
+    /// hexadecimal literal or an expression.
     pub fn default_value(&mut self) -> Option<String> {
         let sign = if self.eat_symbol('-') { "-" } else { "" };
         self.eat_symbol('+');

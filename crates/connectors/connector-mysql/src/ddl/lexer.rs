@@ -23,8 +23,8 @@ pub enum Token<'a> {
     Symbol(char),
 }
 
-/// Text inside MySQL's versioned comments is tokenized as SQL. This is safe because in the binlog the server removes the `!` from those
-/// that it did not execute.
+/// A tokenizer for MySQL DDL. It treats the content of versioned comments (`/*! … */`) as SQL. This is safe because, in the binlog, the
+/// server removes the `!` from those that it did not execute.
 pub struct Lexer<'a> {
     rest: &'a str,
     mode: SqlMode,

@@ -123,7 +123,8 @@ impl<'a> Parser<'a> {
         Some(TableId::new(&self.name()?, "", self.session.folds_names).database.to_string())
     }
 
-    /// The character set that a CHARACTER SET or COLLATE clause names, if one follows. It is `default` for that keyword.
+    /// Parses an optional CHARACTER SET or COLLATE clause, and returns the name of its character set. The keyword DEFAULT is returned as
+    /// `default`.
     pub fn charset_clause(&mut self) -> Option<String> {
         if !(self.eat("CHARACTER SET") || self.eat("CHAR SET") || self.eat_any("CHARSET COLLATE")) {
             return None;

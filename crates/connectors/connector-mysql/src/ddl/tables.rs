@@ -26,7 +26,7 @@ impl Parser<'_> {
         Some(Statement::CreateTable { id, if_missing, alterations })
     }
 
-    /// Columns and constraints up to the closing parenthesis.
+    /// Parses a table's column and constraint definitions, up to the closing parenthesis.
     fn elements(&mut self, alterations: &mut Vec<Alteration>) -> Option<()> {
         self.list(|parser| parser.element(alterations))?;
         self.eat_symbol(')').then_some(())

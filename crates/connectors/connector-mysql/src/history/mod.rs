@@ -1,4 +1,4 @@
-//! The definitions of all tables, how statements change them, and how they are stored with the offsets.
+//! Tracks the definitions of all MySQL tables, applies DDL statements to them, and stores them with the connector's source offsets.
 //!
 //! Each table definition is stored as the source offset of a separate source partition. A worker without transactions does not store
 //! several offsets atomically, so each entry also holds a schema version and the previous definition, and the binlog position's offset
@@ -24,7 +24,7 @@ pub struct TableChange {
     pub id: TableId,
     /// The type of the table's schema change: `CREATE`, `ALTER` or `DROP`.
     pub kind: &'static str,
-    /// The definition after the statement; `None` after DROP, and if it is not known.
+    /// The table's definition after the DDL statement; `None` if the table was dropped or its definition is unknown.
     pub definition: Option<Arc<Definition>>,
 }
 
@@ -34,7 +34,8 @@ pub struct Schemas {
     version: i64,
     /// The tables whose changed definitions are not stored yet, each with its previous definition as of schema `version`.
     changed: BTreeMap<TableId, Option<Arc<Definition>>>,
-    /// The tables whose stored schema history entries have no definition any more. The entries are deleted with the next schema change.
+    /// Tables that no longer have a definition but still have an entry in the stored schema history. Those entries are deleted with the
+    /// next schema change.
     dropped: Vec<TableId>,
 }
 
@@ -70,9 +71,9 @@ impl Schemas {
         self.version
     }
 
-    /// Starts a new schema history version and returns the changed table definitions as source offset entries; `None` if nothing changed.
-    /// They may be stored once a binlog position of the old version is durable, and must be durable before a position of the new version
-    /// is stored.
+    /// Starts a new schema history version, and returns the changed table definitions as source offset entries, or `None` if nothing
+    /// changed. Store the entries only after a binlog position that refers to the old version is durable. They must be durable before a
+    /// position that refers to the new version is stored.
     pub fn take_changes(&mut self, prefix: &str) -> Option<SourceOffsets> {
         if self.changed.is_empty() {
             return None;

@@ -147,7 +147,8 @@ fn definitions_that_were_stored_without_their_position_do_not_count() {
         ["unknown", "a INT!, b TEXT latin1; a", "a INT!; a"]
     );
 
-    // After the restart, a different DDL statement reuses schema version 2. That must not activate the earlier entry with this version.
+    // After the restart, a different DDL statement reuses schema version 2. The table definition that was stored with this version before
+    // the restart must still be ignored.
     let mut restarted = load(&offsets, Some(1));
     run(&mut restarted, "CREATE TABLE u (x int)", 0);
     offsets.merge(restarted.take_changes("p").expect("changes"));

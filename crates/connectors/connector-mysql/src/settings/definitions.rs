@@ -39,7 +39,8 @@ settings! {
         password: Secret = password("database.password").high();
         /// The connector's id as a replica. No other server or connector may have it.
         server_id: u32 = long("database.server.id").required().between(1, u32::MAX.into());
-        /// Topics are named PREFIX.DATABASE.TABLE. The offset is stored under this name.
+        /// The prefix of the topic names, which have the form PREFIX.DATABASE.TABLE. It also identifies the connector's stored source
+        /// offset.
         prefix: TopicPrefix = topic_part("topic.prefix").required();
         /// Whether TLS is required, and what is verified.
         tls_mode: Named<String> = string("database.ssl.mode")
@@ -64,12 +65,13 @@ settings! {
     pub struct BinlogConfig(connector: BinlogConnector) {
         connection: ConnectionConfig = ConnectionConfig::declaration(connector);
         .group("Replication");
-        /// Whether the stream continues by file and position although the offset has GTIDs.
+        /// Whether to resume streaming from the stored binlog file and position, even if the stored offset also has GTIDs.
         ignores_gtids: bool = boolean("gtid.ignore.on.recovery").default(false).low();
-        /// After how long without an event or a heartbeat of the server the task connects again; at least 5 s.
+        /// How long the task waits for a binlog event or server heartbeat before it reconnects, in milliseconds. It waits at least 5
+        /// seconds.
         max_silence: Duration = long("connect.keep.alive.interval.ms").default(60_000).at_least(1).low();
         heartbeat: HeartbeatConfig = HeartbeatConfig::declaration();
-        /// Whether events have the statement. Needs MySQL with binlog_rows_query_log_events=ON.
+        /// Whether change events include the SQL statement that caused them. Requires MySQL with binlog_rows_query_log_events=ON.
         includes_queries: bool = boolean("include.query").default(false).low();
         .group("Selection");
         /// Regular expressions for the databases to capture.
@@ -81,17 +83,18 @@ settings! {
         table_lists: TableLists = TableLists::declaration("DATABASE");
         /// Whether the server's own databases are left out.
         ignores_builtin: bool = boolean("table.ignore.builtin").default(true).low();
-        /// Operations without events: c, u, d, t (truncate), or none.
+        /// The operations for which no change events are emitted: c (create), u (update), d (delete), t (truncate), or none.
         skipped_operations: SkippedOperations = list("skipped.operations").default("t");
         /// Whether updates that change no captured column are left out.
         skips_unchanged: bool = boolean("skip.messages.without.change").default(false);
         .group("Snapshots");
-        /// When existing rows are read.
+        /// When the connector takes a snapshot of the tables' existing rows.
         snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial").high();
         snapshot: SnapshotConfig = SnapshotConfig::declaration("DATABASE");
-        /// minimal blocks writers while the position is read, and extended during the whole snapshot.
+        /// How long a snapshot blocks writes to the database. With minimal, writes are blocked only while the binlog position is read;
+        /// with extended, for the whole snapshot.
         locking_mode: LockingMode = string("snapshot.locking.mode").default("minimal");
-        /// How long to wait for the lock.
+        /// How long to wait for the database locks that a snapshot needs.
         lock_timeout: Duration = long("snapshot.lock.timeout.ms").default(10_000).at_least(0).low();
         incremental: IncrementalConfig = IncrementalConfig::declaration("DATABASE");
         events: EventsConfig = EventsConfig::declaration();
@@ -102,29 +105,29 @@ settings! {
         tracks_only_captured_tables: bool = boolean("schema.history.internal.store.only.captured.tables.ddl")
             .default(false)
             .low();
-        /// The same, for captured databases.
+        /// Whether snapshots and schema change events cover only captured databases.
         tracks_only_captured_databases: bool = boolean("schema.history.internal.store.only.captured.databases.ddl")
             .default(false)
             .low();
-        /// Rows whose table's definition is not known fail the task, or are left out.
+        /// Whether a binlog row from a table with an unknown definition fails the task or is skipped.
         unknown_definitions: FailureMode = string("inconsistent.schema.handling.mode")
             .default("fail")
             .low()
             .one_of(&["fail", "warn", "skip"]);
         .group("Values");
-        /// For DECIMAL. precise is Base64 in JSON.
+        /// How change events represent DECIMAL values. With precise, they appear as Base64 in JSON.
         decimal_mode: DecimalMode = string("decimal.handling.mode").default("precise");
-        /// With long, values from 2^63 on are negative.
+        /// How BIGINT UNSIGNED values are represented. With long, values of 2^63 and above become negative.
         unsigned_mode: UnsignedMode = string("bigint.unsigned.handling.mode").default("long");
-        /// For DATE, TIME and DATETIME.
+        /// How DATE, TIME and DATETIME columns are represented in change events.
         time_mode: TimeMode = string("time.precision.mode")
             .default("adaptive_time_microseconds")
             .one_of(&["adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"]);
-        /// For BINARY, VARBINARY and BLOB.
+        /// How the values of BINARY, VARBINARY and BLOB columns are represented in change events.
         binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
         /// Whether the years 0 to 99 become 1970 to 2069.
         adjusts_years: bool = boolean("enable.time.adjuster").default(true).low();
-        /// A value that its schema cannot hold becomes null, or fails the task.
+        /// What happens if a column value cannot be converted to its schema's type: it becomes null, or the task fails.
         conversion_failures: FailureMode = string("event.converting.failure.handling.mode")
             .default("warn")
             .low();
@@ -147,7 +150,8 @@ choices! {
         Always = "always",
         WhenNeeded = "when_needed",
         NoData = "no_data" | "schema_only",
-        /// Trusts the catalog, as Debezium does.
+        /// Resumes from the stored offset with the database's current table definitions. As in Debezium, they are assumed not to have
+        /// changed since that offset.
         Recovery = "recovery" | "schema_only_recovery",
     }
 }
@@ -167,7 +171,8 @@ choices! {
     }
 }
 
-/// These tune the Java implementation or its schema history, or apply only with a setting that is refused.
+/// The Debezium settings that are accepted but ignored. They tune the Java implementation or its schema history, or apply only together
+/// with a setting that this connector rejects.
 const IGNORED: &str = "binlog.net.* connect.keep.alive connect.keep.alive.max.reconnect.attempts connection.validation.timeout.ms \
     custom.metric.tags custom.sanitize.pattern database.allowPublicKeyRetrieval database.connectTimeout database.connectionTimeZone \
     database.dbname database.history* database.jdbc.driver database.protocol database.query.timeout.ms database.server.id.offset \

@@ -16,7 +16,7 @@ use crate::types::Modes;
 
 const SYSTEM_DATABASES: [&str; 4] = ["mysql", "information_schema", "performance_schema", "sys"];
 
-/// The declared settings, and the values that are derived from them.
+/// The MySQL connector's parsed settings, and values derived from them.
 pub struct Settings {
     pub class: BinlogConnector,
     pub config: BinlogConfig,

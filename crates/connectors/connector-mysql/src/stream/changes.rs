@@ -287,7 +287,8 @@ impl Changes {
     }
 }
 
-/// Whether the statement has the qualified name of a captured table, which does not depend on the session's default database.
+/// Whether the SQL statement mentions a captured table as `DATABASE.TABLE`. Such a name applies regardless of the session's default
+/// database.
 fn names_captured_table(sql: &str, schemas: &Schemas, session: &Session) -> bool {
     let unquoted = sql.replace(['`', '"'], "");
     unquoted

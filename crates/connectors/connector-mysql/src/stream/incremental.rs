@@ -136,8 +136,8 @@ impl Incremental {
         self.current.take_if(|current| current.table.id == *id || id.is_database());
     }
 
-    /// Emits the pending chunk once the stream has passed its binlog position. Call it between transactions, with the current read
-    /// position.
+    /// Emits the buffered chunk of incremental snapshot rows, once the binlog stream has reached the position at which the chunk was
+    /// read. Call it between transactions, with the current binlog position.
     pub fn send_chunk(
         &mut self,
         file: &Arc<str>,
@@ -180,8 +180,8 @@ impl Incremental {
     }
 }
 
-/// The locking clause, possibly empty, with which a query sees all streamed transactions; `None` if they are not visible yet. A
-/// transaction reaches the binlog before queries see it.
+/// Returns the locking clause, possibly empty, that a snapshot query needs in order to see all transactions already read from the binlog.
+/// Returns `None` if they are not visible yet, which can happen because a transaction is written to the binlog before queries see it.
 pub async fn locking_clause(
     connection: &mut Connection,
     streamed: &Position,

@@ -1,4 +1,4 @@
-//! The SQL that orders a table by its key and continues after a row. Everything here is pure.
+//! Pure functions that build the SQL for keyset pagination: ordering a table by its key, and selecting the rows after a given key.
 
 use headwater_change_events::values::{decimal, from_hex};
 use headwater_connect_data::{ConnectError, Result};
@@ -17,7 +17,7 @@ enum Form {
     Text,
 }
 
-/// The quoted columns by which the rows are ordered.
+/// The quoted names of the key columns by which an incremental snapshot orders a table's rows, to read them in ranges.
 pub struct KeyRange(Vec<(String, Form)>);
 
 impl KeyRange {

@@ -68,7 +68,8 @@ impl Transactions {
     /// switch to another server, whose binlog events differ, the whole transaction is emitted again.
     pub fn begin(&mut self, file: &str, offset: u64) -> bool {
         let start = self.gtid_offset.take().unwrap_or(offset);
-        // Keep the stored progress if its position is that of the transaction's GTID event, or of its BEGIN, which Debezium stores.
+        // Reset the count of already emitted events unless the stored offset points to this transaction: either to its GTID event, or to
+        // its BEGIN, as in offsets that Debezium wrote.
         if self.position.file != file || ![start, offset].contains(&self.position.offset) {
             self.progress = Progress::default();
         }
@@ -77,7 +78,7 @@ impl Transactions {
         self.progress.events == 0
     }
 
-    /// The rows of the current event that were sent before a restart; `i64::MAX` for the whole event.
+    /// Returns how many rows of the current binlog event were already sent before the task restarted; `i64::MAX` if all of them were.
     pub fn sent_rows(&self) -> i64 {
         match self.events {
             Some(events) if events < self.progress.events => i64::MAX,

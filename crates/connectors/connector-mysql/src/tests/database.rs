@@ -1,4 +1,4 @@
-//! A database on the server at `MYSQL_PORT`, and a task that reads it.
+//! Test fixtures: a database on the MySQL server at `MYSQL_PORT`, and a connector task that reads it.
 
 use std::ops::Range;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! The server's character sets. Snapshots and the binary log both deliver a column's own bytes.
+//! Decodes text in MySQL's character sets. Both snapshots and the binlog deliver values as raw bytes in the column's character set.
 
 use std::borrow::Cow;
 

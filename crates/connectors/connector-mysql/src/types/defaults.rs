@@ -43,7 +43,7 @@ impl Kind {
         self.value(&cell, schema)
     }
 
-    /// The epoch as a value of this column type; `None` if the type has no date.
+    /// Returns the Unix epoch (1970-01-01) as a value of this column type; `None` if the type has no date.
     pub fn epoch(&self, schema: &Schema) -> Option<Value> {
         let without_fraction =
             if let Self::Timestamp { .. } = self { &Self::Timestamp { digits: 0 } } else { self };

@@ -1,4 +1,4 @@
-//! MySQL's JSON as text without spaces, both from the binary form in the log and from the text of a query.
+//! Converts MySQL JSON values to compact text, from either the binlog's binary format or a query result's text.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,5 @@
-//! How a column's type becomes a Connect schema and a cell a value, as in Debezium. Snapshots and the stream share it, and it is pure.
+//! Converts MySQL column types to Connect schemas and column values to Connect values, as Debezium does. These pure functions are used
+//! for both snapshots and binlog streaming.
 
 mod charset;
 mod defaults;
@@ -84,7 +85,7 @@ pub struct Modes {
 #[derive(Clone, Debug)]
 pub enum Kind {
     Boolean,
-    /// An integer column. The schema type `Bytes` means a decimal, for BIGINT UNSIGNED.
+    /// An integer column. A `schema_type` of `Bytes` means that BIGINT UNSIGNED is represented as a Connect decimal.
     Integer {
         schema_type: SchemaType,
         is_unsigned: bool,

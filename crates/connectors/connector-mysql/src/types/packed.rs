@@ -1,4 +1,4 @@
-//! The server's binary forms of decimals and times, which rows and JSON documents share.
+//! Decodes MySQL's packed binary formats for decimals, dates and times, which occur both in binlog rows and in binary JSON documents.
 
 use std::fmt::Write as _;
 
@@ -13,7 +13,7 @@ pub const TIME: u8 = 11;
 pub const DATETIME: u8 = 12;
 pub const DECIMAL: u8 = 246;
 
-/// The packed size in bytes of a group of up to nine decimal digits.
+/// The number of bytes in which MySQL's packed DECIMAL format stores a group of 0 to 9 digits, indexed by digit count.
 const GROUP_BYTES: [usize; 10] = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
 
 /// Decodes a packed DECIMAL: groups of nine digits, counted from the decimal point. The first bit is the inverted sign, and a negative

@@ -15,7 +15,8 @@ pub const MAX_STORED_TABLES: usize = 1024;
 /// The maximum number of table names remembered after their table is gone, in case it is created again.
 const MAX_ABSENT_TABLES: usize = 32;
 
-/// Stored in place of a table's identity hash while the table's changes are not delivered.
+/// A marker in the stored history for a table whose changes are currently not delivered. It replaces the hash that normally identifies
+/// the table.
 const INTERRUPTED: u64 = 0;
 /// Stored in place of a table's identity hash if no change has been delivered since the table was created.
 const NEVER_DELIVERED: u64 = 1;
@@ -66,11 +67,12 @@ impl History {
         self.newest_table == 0
     }
 
-    /// Computes the table OIDs for [`Setup::new_tables`]. Call it after [`Self::observe`].
+    /// Returns the OIDs of the captured tables that are new to the connector, for [`Setup::new_tables`]. Call it after [`Self::observe`].
     pub fn new_tables(&self, setup: &Setup<'_>, phase: SetupPhase) -> BTreeSet<u32> {
         let is_new = |table: &&TableEntry| match self.identities.get(&name_hash(table)) {
             Some(identity) => *identity == NEVER_DELIVERED,
-            // Count an unknown table as new only in a periodic check: at task start, a changed setting may have selected an existing one.
+            // Treat a table that was not seen before as newly created only during a periodic check. At task start, it may be an existing
+            // table that a changed setting now selects.
             None => phase == SetupPhase::Interval,
         };
         setup.captured().filter(is_new).map(|table| table.id.oid).collect()
@@ -87,8 +89,8 @@ impl History {
             let name = name_hash(table);
             let known = previous.remove(&name);
             let is_new = table.id.oid > self.newest_table;
-            // Include in the table's hash whether publishing its schema disables its row filter. Unlike editing a row filter or column
-            // list, that leaves `since`, the OID of its publication catalog row, unchanged.
+            // Publishing a table's whole schema disables its row filter, so include that in the hash that detects publication changes.
+            // Unlike editing a row filter or column list, it does not change `since`, the OID of the table's publication catalog row.
             let lifted = if publication.lifts_row_filter(&table.id) { " unfiltered" } else { "" };
             let identity = match (status, known) {
                 (Ok(since), _) => {

@@ -30,8 +30,8 @@ enum Fault {
 }
 
 impl Fault {
-    /// Whether this reason for missing a table's changes is an error. Without a table include list, an unpublished table is not one,
-    /// because the publication then defines what is captured.
+    /// Whether this reason for not capturing a table's changes counts as an error. A table outside the publication is not an error if
+    /// there is no table include list, because the publication then defines what is captured.
     fn is_error(self, settings: &Settings) -> bool {
         match self {
             Self::Unlogged | Self::Unpublished => {
@@ -107,8 +107,8 @@ fn assess<'a>(setup: &'a Setup<'_>, publication: &Publication) -> Vec<(&'a Table
     tables.map(|table| (table, status(table))).collect()
 }
 
-/// The errors and warnings for captured tables whose changes `publication` does not deliver. It is the current publication, or the one
-/// planned for the task's start.
+/// Returns errors and warnings for the captured tables whose changes `publication` does not deliver. The caller passes either the
+/// existing publication or the one that the task will set up when it starts.
 pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
     const SETTING: &str = "publication.name";
     let mut faults: BTreeMap<Fault, Vec<&TableEntry>> = BTreeMap::new();

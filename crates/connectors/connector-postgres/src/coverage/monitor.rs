@@ -1,4 +1,5 @@
-//! Repairs the publication while a task runs, and fills or reports the gaps.
+//! Monitors and repairs the PostgreSQL publication while a task runs. Changes that were missed while a table was not published are
+//! backfilled or reported.
 
 use headwater_change_events::{SnapshotRequest, Timer, list};
 use headwater_connect_data::{ConnectError, Result};
@@ -27,7 +28,8 @@ pub struct Outcome {
 pub struct Monitor {
     history: History,
     partitions: Partitions,
-    /// The serialized table history and partitions, each with its field name in the source offset.
+    /// The serialized history of the captured tables and the serialized list of their PostgreSQL partitions, each with the name of the
+    /// source offset field that stores it.
     texts: [(&'static str, Option<String>); 2],
     timer: Timer,
     pending: Option<Outcome>,
@@ -96,7 +98,8 @@ impl Monitor {
         let mut outcome = fill(gaps, session).await?;
         fill_partitions(changes, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
-        // Prefer the error about missed changes: unlike a persistent publication fault, it is not reported again after a restart.
+        // If row changes were missed and the publication check also failed, report the missed changes. They are detected only once,
+        // whereas a publication problem is found again after a restart.
         self.pending = Some(Outcome { failure: outcome.failure.or(result.err()), ..outcome });
         Ok(())
     }

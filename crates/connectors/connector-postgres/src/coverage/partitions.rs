@@ -14,7 +14,8 @@ use crate::wire::Row;
 pub const MAX_STORED_PARTITIONS: usize = 4096;
 
 /// The query for each table partition's OID, its `xmin` in `pg_inherits` (which changes if it is reattached), and whether it was created
-/// with PARTITION OF. That writes the system and user columns in one command, whereas ATTACH updates the user columns later.
+/// with PARTITION OF. PARTITION OF is recognized because it writes the `pg_attribute` rows of system and user columns in one command,
+/// whereas ATTACH updates the user columns' rows later.
 const ATTACHMENTS: &str = "SELECT inhrelid, i.xmin, EXISTS (SELECT FROM pg_attribute s JOIN pg_attribute u USING (attrelid)
       WHERE attrelid = inhrelid AND s.attname = 'ctid' AND u.attnum > 0 AND u.xmin = s.xmin AND u.cmin = s.cmin)
     FROM pg_inherits i JOIN pg_class c ON c.oid = inhrelid WHERE relkind IN ('r', 'p')";
@@ -23,7 +24,7 @@ const ATTACHMENTS: &str = "SELECT inhrelid, i.xmin, EXISTS (SELECT FROM pg_attri
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Partitions(BTreeMap<u32, BTreeSet<u64>>);
 
-/// The partition changes since the last check, for captured tables that have their own topic.
+/// The PostgreSQL table partitions that were attached or detached since the last check, for captured tables that have their own topic.
 #[derive(Default)]
 pub struct PartitionChanges {
     /// The tables that gained a partition, each with the OID of that partition, which may already have had rows.
@@ -45,7 +46,8 @@ impl Partitions {
         self.0.values().map(BTreeSet::len).sum::<usize>() > MAX_STORED_PARTITIONS
     }
 
-    /// Serializes the partition attachments; `None` if there are no partitioned tables, or too many partitions.
+    /// Serializes which PostgreSQL table partitions are attached to each partitioned table. Returns `None` if there are no partitioned
+    /// tables, or too many partitions.
     pub fn to_text(&self) -> Option<String> {
         let entry = |(parent, attachments): (&u32, &BTreeSet<u64>)| {
             attachments

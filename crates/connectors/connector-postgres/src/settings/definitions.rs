@@ -34,9 +34,10 @@ settings! {
         password: Secret = password("database.password").high();
         /// The database to capture.
         database: String = string("database.dbname").required().non_empty();
-        /// Topics are named PREFIX.SCHEMA.TABLE. The offset is stored under this name.
+        /// The prefix of the topic names, which have the form PREFIX.SCHEMA.TABLE. It is also the name under which the connector's source
+        /// offset is stored.
         prefix: TopicPrefix = topic_part("topic.prefix").required();
-        /// Whether TLS is required, and what is verified.
+        /// Whether the connection to PostgreSQL requires TLS, and how the server's certificate is verified.
         tls_mode: Named<String> = string("database.sslmode")
             .default("prefer")
             .one_of(&["prefer", "disable", "allow", "require", "verify-ca", "verify-full"]);
@@ -63,25 +64,30 @@ settings! {
         slot: String = string("slot.name").default("debezium").high().checked_by(check_slot_name);
         /// The publication to stream.
         publication: String = string("publication.name").default("dbz_publication").non_empty();
-        /// Which tables a missing publication gets. filtered also updates an existing one.
+        /// Which tables to include when the connector creates a missing publication. The value filtered also updates an existing
+        /// publication.
         publication_mode: Named<PublicationMode> = string("publication.autocreate.mode").default("all_tables");
         /// Whether a new publication reports changes of partitions under their root table.
         publishes_via_root: Named<bool> = boolean("publish.via.partition.root").default(false);
-        /// TABLE_REGEX:IDENTITY pairs to apply at the start: DEFAULT, FULL, NOTHING or INDEX name.
+        /// The replica identities that the connector sets on tables at startup, as TABLE_REGEX:IDENTITY pairs. IDENTITY is DEFAULT, FULL,
+        /// NOTHING, or INDEX followed by an index name.
         replica_identities: Vec<ReplicaIdentity> = string("replica.identity.autoset.values");
         /// Whether a new slot is synchronized to standbys, from PostgreSQL 17 on.
         slot_fails_over: bool = boolean("slot.failover").default(false);
         /// Whether the slot is dropped when the task stops. Changes until the next start are lost.
         drops_slot_on_stop: bool = boolean("slot.drop.on.stop").default(false);
-        /// Further options of the plugin, as NAME=VALUE;NAME=VALUE.
+        /// Additional options to pass to the logical decoding plugin, as NAME=VALUE;NAME=VALUE.
         stream_options: String = string("slot.stream.params").low();
-        /// How often the position is reported to the server, an idle position is stored, and the publication is checked.
+        /// How often the connector reports its WAL position to the server, stores its source offset while no changes arrive, and checks
+        /// the publication.
         status_interval: Duration = int("status.update.interval.ms").default(10_000).at_least(1).low();
-        /// With manual, the slot is never advanced.
+        /// Whether the connector confirms its position to PostgreSQL. With manual, it never advances the replication slot.
         flush_mode: FlushMode = string("lsn.flush.mode").default("connector").low();
-        /// false is the same as lsn.flush.mode=manual.
+        /// Whether the connector confirms processed LSNs to the replication slot. Setting it to false is the same as
+        /// lsn.flush.mode=manual.
         flushes_lsn: bool = boolean("flush.lsn.source").default(true).low();
-        /// trust_slot and trust_greater_lsn continue from a slot that is ahead of the offset.
+        /// What to do if the replication slot is ahead of the stored offset. With trust_slot or trust_greater_lsn, the connector
+        /// continues from the slot's position.
         offset_mismatch: OffsetMismatch = string("offset.mismatch.strategy").default("no_validation").low();
         heartbeat: HeartbeatConfig = HeartbeatConfig::declaration();
         .group("Selection");
@@ -96,7 +102,7 @@ settings! {
         excluded_messages: Named<Patterns> = list("message.prefix.exclude.list").low();
         /// Whether PostGIS's table spatial_ref_sys is left out.
         ignores_builtin: bool = boolean("table.ignore.builtin").default(true).low();
-        /// Operations without events: c, u, d, t (truncate), or none.
+        /// The operations for which no change events are emitted: c (insert), u (update), d (delete), t (truncate), or none.
         skipped_operations: SkippedOperations = list("skipped.operations").default("t");
         /// Whether updates that change no captured column are left out. Needs REPLICA IDENTITY FULL.
         skips_unchanged: bool = boolean("skip.messages.without.change").default(false);
@@ -104,32 +110,34 @@ settings! {
         /// When existing rows are read.
         snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial").high();
         snapshot: SnapshotConfig = SnapshotConfig::declaration("SCHEMA");
-        /// With shared, the tables' definitions cannot change during the snapshot.
+        /// How tables are locked during a snapshot. The value shared prevents changes to their definitions until the snapshot ends.
         locking_mode: LockingMode = string("snapshot.locking.mode").default("none").low();
-        /// How long to wait for those locks.
+        /// How long a snapshot waits to lock its tables, in milliseconds.
         lock_timeout: Duration = long("snapshot.lock.timeout.ms").default(10_000).at_least(0).low();
         incremental: IncrementalConfig = IncrementalConfig::declaration("SCHEMA");
         events: EventsConfig = EventsConfig::declaration();
         .group("Values");
-        /// For numeric and money. precise is Base64 in JSON.
+        /// How numeric and money columns are represented in change events. With precise, the values appear as Base64 in JSON.
         decimal_mode: DecimalMode = string("decimal.handling.mode").default("precise");
-        /// For date, time and timestamp.
+        /// How the values of date, time and timestamp columns are represented.
         time_mode: TimeMode = string("time.precision.mode").default("adaptive");
-        /// For bytea.
+        /// How change events represent the values of bytea columns.
         binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
-        /// Microseconds, or an ISO 8601 duration.
+        /// How PostgreSQL interval values are represented: as a number of microseconds, or as an ISO 8601 duration.
         interval_mode: IntervalMode = string("interval.handling.mode").default("numeric").low();
-        /// For hstore.
+        /// How change events represent the values of hstore columns.
         hstore_mode: HstoreMode = string("hstore.handling.mode").default("json").low();
-        /// The scale of money.
+        /// The number of decimal places in columns of PostgreSQL's money type.
         money_digits: i32 = short("money.fraction.digits").default(2).low().between(0, 10);
-        /// Whether columns of other types are included, as the bytes of their text.
+        /// Whether to include columns whose data type the connector does not support. Their values are the bytes of PostgreSQL's text
+        /// representation.
         includes_unknown: bool = boolean("include.unknown.datatypes").default(false);
-        /// What replaces an unchanged TOAST value. Bytes follow hex:.
+        /// The marker that a change event carries in place of an unchanged TOAST value, which PostgreSQL does not send. To give it as
+        /// bytes, write hex: followed by hexadecimal digits.
         placeholder: UnavailableValue = string("unavailable.value.placeholder")
             .default("__debezium_unavailable_value")
             .low();
-        /// A value that its schema cannot hold becomes null, or fails the task.
+        /// Whether a column value that cannot be converted to its schema type is replaced with null or fails the task.
         conversion_failures: FailureMode = string("event.converting.failure.handling.mode")
             .default("warn")
             .low();
@@ -238,7 +246,8 @@ impl FromSetting for ReplicaIdentity {
     }
 }
 
-/// These tune the Java implementation, or have no effect in Debezium's PostgreSQL connector either.
+/// Settings that are accepted but ignored, because they only tune the Java implementation or have no effect in Debezium's PostgreSQL
+/// connector either.
 const IGNORED: &str = "connection.validation.timeout.ms custom.metric.tags custom.sanitize.pattern database.ApplicationName \
     database.connectTimeout database.exclude.list database.history* database.include.list database.loginTimeout \
     database.names database.serverTimezone database.whitelist \

@@ -1,4 +1,4 @@
-//! Turns the messages of `pgoutput` into records, and keeps the position after them.
+//! Converts `pgoutput` messages to source records, and tracks the replication position that they have reached.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -32,8 +32,8 @@ struct CapturedRelation {
 }
 
 impl CapturedRelation {
-    /// If a complete row has NULL in a NOT NULL column, returns the table without that constraint. NOT NULL comes from the current
-    /// catalog, which may be newer than the row.
+    /// If a streamed row has NULL in a NOT NULL column, returns a copy of the table definition in which that column is nullable. This can
+    /// happen because NOT NULL comes from the current catalog, which may be newer than the row. Only complete rows are checked.
     fn relaxed(&self, (old, new): Rows<'_>, session: &Session) -> Result<Option<Self>> {
         let mut definition = None;
         for row in new.into_iter().chain(old.filter(|_| self.has_full_identity)) {

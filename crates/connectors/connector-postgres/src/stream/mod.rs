@@ -22,7 +22,7 @@ pub struct Stream {
     received: Lsn,
     /// The LSN that is stored in Kafka, and therefore confirmed to the replication slot.
     confirmed: Lsn,
-    /// The `complete` LSN of the last source offset that a poll returned.
+    /// The LSN before which all committed transactions have been sent, as of the last source offset that a poll returned.
     reported: Option<Lsn>,
     /// Whether PostgreSQL has requested a standby status update. It does so before the replication connection times out, and before
     /// shutting down, when it waits for the confirmation.

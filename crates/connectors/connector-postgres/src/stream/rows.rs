@@ -15,8 +15,9 @@ pub fn complete_from_old<'a>(new: &mut [Cell<'a>], old: Option<&[Cell<'a>]>) {
     }
 }
 
-/// Queries unchanged TOAST values from the table where a placeholder cannot work: after a key change, since a consumer has no earlier
-/// value under the new key, and for types without a placeholder. If the row has changed again, the events of those changes follow.
+/// Queries the table for unchanged TOAST values, which PostgreSQL omits from an update, if the event cannot just mark them as
+/// unavailable. That is the case after a key change, since consumers have no earlier value under the new key, and for types that have no
+/// such marker. If the row has changed again meanwhile, the events for those changes follow.
 pub async fn reread_unchanged(
     table: &Table,
     old: Option<&[Cell<'_>]>,

@@ -1,4 +1,4 @@
-//! The default value that Debezium gives a field, from the text of the column's DEFAULT expression.
+//! Derives a Connect field's default value from the text of its column's DEFAULT expression, as Debezium does.
 
 use headwater_connect_data::{SchemaType, Value};
 

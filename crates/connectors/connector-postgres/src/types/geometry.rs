@@ -3,11 +3,11 @@
 use headwater_change_events::values::{from_hex, geometry_schema, named, point_schema, vector_schema};
 use headwater_connect_data::{Schema, SchemaBuilder, SchemaType, Struct, Value};
 
-/// Types in the well-known binary format.
+/// The geometry type codes of the well-known binary (WKB) format.
 const WKB_POINT: u32 = 1;
 const WKB_LINE_STRING: u32 = 2;
 const WKB_POLYGON: u32 = 3;
-/// The flag of PostGIS for a spatial reference id after the type.
+/// The bit in a PostGIS binary geometry's type code that means that a spatial reference id (SRID) follows.
 const WKB_HAS_SRID: u32 = 0x2000_0000;
 
 #[derive(Clone, Copy, Debug)]

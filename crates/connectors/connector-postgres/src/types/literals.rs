@@ -1,6 +1,6 @@
 //! The text output of arrays, `hstore`, `bytea` and bit strings.
 
-/// The elements of an array; None for one with more than one dimension.
+/// Parses a PostgreSQL array literal into its elements; `None` for a multidimensional array.
 pub fn array(text: &str, delimiter: char) -> Option<Vec<Option<String>>> {
     // Skip the bounds prefix, such as `[0:2]=`, of an array whose lower bound is not 1.
     let text = if text.starts_with('[') { text.split_once('=')?.1 } else { text };

@@ -23,7 +23,7 @@ use temporal::Temporal;
 /// A column's type, with domains resolved.
 #[derive(Clone, Debug, Default)]
 pub struct PgType {
-    /// The name in the column's definition, which may be a domain's or an array's.
+    /// The type name in the column's definition, which may name a domain or an array type.
     pub declared_name: String,
     /// The name of the base type, or of an array's element type. Empty for a composite type.
     pub name: String,
@@ -66,7 +66,7 @@ pub enum Kind {
         length: i32,
     },
     Bytea(BinaryMode),
-    /// The text of a type that Debezium does not know, as bytes.
+    /// A PostgreSQL type that Debezium does not support. Values are emitted as the bytes of their text representation.
     Unknown(BinaryMode),
     Hstore {
         as_map: bool,
@@ -155,7 +155,8 @@ impl Kind {
         }
     }
 
-    /// The value of PostgreSQL's text output. None if `schema`, which was built from [`Self::schema`], cannot represent it.
+    /// Parses a value from PostgreSQL's text output format. Returns `None` if `schema`, which was built from [`Self::schema`], cannot
+    /// represent the value.
     pub fn parse(&self, text: &str, schema: &Schema) -> Option<Value> {
         Some(match self {
             Self::Boolean => Value::Boolean(matches!(text, "t" | "true" | "1")),
@@ -185,7 +186,7 @@ impl Kind {
         })
     }
 
-    /// The value of a required field that the log does not contain, such as a column outside the key of a deleted row.
+    /// Returns the type's zero value. It fills a required field whose value is not in the WAL, such as a non-key column of a deleted row.
     pub fn zero(&self, schema: &Schema) -> Value {
         let text = match self {
             Self::Temporal(temporal) => return temporal.zero(),

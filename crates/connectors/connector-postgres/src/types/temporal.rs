@@ -129,7 +129,8 @@ fn time_of_day_us(text: &str) -> Option<i64> {
     ((hours * 60 + minutes) * 60 + seconds).checked_mul(SECOND_US)?.checked_add(us)
 }
 
-/// A time of day, minus its offset if it has one. The result can be in the previous or next day.
+/// Parses a time of day into microseconds since midnight, converted to UTC if it has a time zone offset. The result can be in the
+/// previous or next day.
 fn utc_time_us(text: &str) -> Option<i64> {
     let Some((time, offset)) = text.split_once(['+', '-']) else { return time_of_day_us(text) };
     let part_s = |(part, unit): (&str, i64)| Some(i64::from(part.parse::<u8>().ok()?) * unit);

@@ -15,7 +15,7 @@ pub use postgres_protocol::escape::{escape_identifier as identifier, escape_lite
 use reader::Reader;
 pub use replication::{Replication, ReplicationMessage};
 
-/// PostgreSQL counts time from 2000-01-01.
+/// PostgreSQL's timestamp epoch, 2000-01-01, in microseconds since 1970.
 const EPOCH_US: i64 = 946_684_800_000_000;
 
 /// A position in the write-ahead log.
@@ -60,7 +60,7 @@ impl<'a> Cell<'a> {
     }
 }
 
-/// The cells of a DataRow message.
+/// Parses the column values of a DataRow message.
 pub fn data_row(body: &[u8]) -> Result<Vec<Cell<'_>>> {
     Reader::new(body).list(|reader| match reader.u32()? {
         u32::MAX => Ok(Cell::Null),

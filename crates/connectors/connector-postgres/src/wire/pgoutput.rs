@@ -37,7 +37,8 @@ pub enum Message<'a> {
     },
 }
 
-/// An insert has only `new` and a delete only `old`. An update has `old` if it changes the replica identity, or if that is FULL.
+/// An inserted, updated or deleted row. An insert has only the `new` values and a delete only the `old` values. An update includes the
+/// `old` values if it changes a replica identity column, or if the table has REPLICA IDENTITY FULL.
 #[derive(Debug, PartialEq, Eq)]
 pub struct RowChange<'a> {
     pub relation: u32,

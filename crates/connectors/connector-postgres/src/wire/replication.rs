@@ -14,13 +14,13 @@ const COPY_DONE: u8 = b'c';
 const COMMAND_COMPLETE: u8 = b'C';
 
 pub enum ReplicationMessage {
-    /// One message of the output plugin.
+    /// A message from PostgreSQL's logical decoding output plugin.
     Data { lsn: Lsn, payload: Bytes },
     /// Every transaction that committed before `lsn` has been sent.
     Keepalive { lsn: Lsn, wants_reply: bool },
 }
 
-/// A connection in CopyBoth mode.
+/// A PostgreSQL replication connection that is streaming, which uses the protocol's CopyBoth mode.
 pub struct Replication(Connection);
 
 impl Replication {

@@ -1,4 +1,5 @@
-//! Tests that rows are decoded with the table definition of their time, and read only from the server that the stored offset belongs to.
+//! Tests that each row change is decoded with the table definition in effect when it was made, and that changes are read only from the
+//! server to which the stored offset belongs.
 
 use headwater_change_events::partition;
 use headwater_connect_data::Value;

@@ -15,7 +15,7 @@ use super::{Codec, Decoder, Encoder, Encoding, MAX_DECOMPRESSED_BYTES, damaged, 
 
 const MAGIC: &[u8] = b"Obj\x01";
 const SYNC_BYTES: usize = 16;
-/// A block ends with the value that reaches this size.
+/// The target size of an Avro data block. A block is closed as soon as it reaches this size.
 const BLOCK_BYTES: usize = 64 << 10;
 
 /// Writes and reads a container file's framing, which is itself encoded as Avro values.

@@ -1,4 +1,4 @@
-//! File formats. A file has the values, the keys or the headers of records with one schema.
+//! The file formats of the S3 connectors. Each file stores one part of the records (values, keys or headers), all with the same schema.
 //!
 //! The sink never replaces nulls with schema defaults, so that the S3 source connector restores the original values.
 
@@ -10,7 +10,7 @@ use bytes::Bytes;
 use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, Value, choices};
 use serde::{Deserialize, Serialize};
 
-/// The most that a file, or a block of one, may decompress to. It exceeds the largest buffer of the sink.
+/// The maximum decompressed size of a file or of one of its blocks. It is larger than the S3 sink's largest buffer.
 const MAX_DECOMPRESSED_BYTES: u64 = 2 << 30;
 
 choices! {
@@ -38,7 +38,7 @@ impl Part {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Codec {
     None,
-    /// Deflate compression, which has gzip framing in JSON Lines and Parquet.
+    /// Deflate compression. JSON Lines and Parquet files use it in the gzip format.
     Deflate(flate2::Compression),
     Snappy,
     Zstd,
@@ -54,7 +54,7 @@ pub(crate) struct Encoding {
 }
 
 impl Encoding {
-    /// The end of a file's name, as Confluent's connector has it.
+    /// Returns the file name extension, the same one that Confluent's S3 connector uses.
     pub fn extension(&self, part: Part) -> String {
         let part = match part {
             Part::Value => "",
@@ -73,7 +73,7 @@ impl Encoding {
         format!("{part}.{format}")
     }
 
-    /// A data error if the format cannot describe the schema.
+    /// Creates an encoder for one output file in the configured format. Returns a data error if the format cannot represent the schema.
     pub fn encoder(&self, part: Part, schema: Option<&Schema>) -> Result<Box<dyn Encoder>> {
         Ok(match self.format {
             Format::Json => Box::new(json::Writer::new(self, schema)),
@@ -83,7 +83,7 @@ impl Encoding {
     }
 }
 
-/// A file that is being buffered, without compression.
+/// Encodes values into a file that is buffered in memory and not yet compressed.
 pub(crate) trait Encoder: Send + Sync {
     /// Appends a value to the file. After an error, call `undo`.
     fn append(&mut self, value: &Value) -> Result<()>;
@@ -93,11 +93,11 @@ pub(crate) trait Encoder: Send + Sync {
 
     fn buffered_bytes(&self) -> usize;
 
-    /// The complete file. Compression takes long, so call it on a blocking thread.
+    /// Finishes encoding and returns the file's bytes. Compression is slow, so call this on a blocking thread.
     fn finish(self: Box<Self>) -> Result<Vec<u8>>;
 }
 
-/// The values of a file. Errors are data errors.
+/// An iterator over the decoded values of one file. An error means that the file's data is invalid.
 pub(crate) type Decoder = Box<dyn Iterator<Item = Result<SchemaAndValue>> + Send>;
 
 /// Creates a decoder for a file. `schema` must be the one that the file was written with.

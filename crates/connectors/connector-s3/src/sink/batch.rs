@@ -34,7 +34,8 @@ pub(super) struct OpenFileSet {
 #[derive(Default)]
 pub(super) struct Batch {
     pub file_sets: Vec<OpenFileSet>,
-    /// The original order of the buffered records, in the form that an S3 commit stores: runs of a file set index and a record count.
+    /// The original order of the buffered records, which are spread over several sets of output files. It is run-length encoded as (file
+    /// set index, record count) pairs, as in the commit object on S3.
     pub order: Vec<(usize, usize)>,
     pub timestamps: Vec<i64>,
     /// Maps each S3 output directory to the indexes of its entries in `file_sets`.
@@ -107,7 +108,8 @@ impl Batch {
 }
 
 impl OpenFileSet {
-    /// Creates a file set. File names use the consumed topic, so they stay unique when a transform merges topics.
+    /// Starts the S3 files for the records that have the same directory and schemas as `first`. The file names contain the original topic
+    /// name, so they stay unique when a transform routes several topics to one.
     fn new(settings: &Settings, directory: &str, first: &SinkRecord, parts: &Parts<'_>) -> Result<Self> {
         let Settings { file_delimiter: delimiter, offset_width: width, .. } = settings;
         let (topic, index, offset) =

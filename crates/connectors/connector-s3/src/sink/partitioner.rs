@@ -1,4 +1,4 @@
-//! The directory of a record below its topic's: by Kafka partition, by fields or by time.
+//! Chooses the S3 subdirectory for a record within its topic's directory: by Kafka partition, by field values or by time.
 
 use headwater_connect_data::java::{SimpleDateFormat, literal_text};
 use headwater_connect_data::{ConnectError, Named, Result, Value, choices, settings};
@@ -37,9 +37,9 @@ settings! {
         .group("Partitioner");
         /// How records are divided into directories.
         class: PartitionerClass = class("partitioner.class").default(PartitionerClass::Default).high();
-        /// The fields of FieldPartitioner; a dot selects a nested one.
+        /// The record fields by which FieldPartitioner partitions the output. Use dots to name nested fields.
         fields: Named<Vec<String>> = list("partition.field.name");
-        /// The directory of TimeBasedPartitioner, as a Joda-Time pattern.
+        /// The directory path that TimeBasedPartitioner writes to, as a Joda-Time date pattern.
         path_format: Named<String> = string("path.format");
         /// The time that a directory of TimeBasedPartitioner covers.
         duration_ms: Named<i64> = long("partition.duration.ms").default(-1);
@@ -47,11 +47,11 @@ settings! {
         zone: String = string("timezone")
             .default("UTC")
             .checked_by(|name| time_zone(name).map(drop).map_err(|_| "Not the name of a time zone".to_owned()));
-        /// The language of names in path.format: only English.
+        /// The locale for month and day names in path.format. Only English is supported.
         locale: String = string("locale").low();
-        /// Where a record's time comes from.
+        /// The source of the timestamp that is used for time-based partitioning and for file rotation by rotate.interval.ms.
         time_source: TimeSource = string("timestamp.extractor").default("Wallclock");
-        /// The field of RecordField.
+        /// The record field that holds the timestamp if timestamp.extractor is RecordField.
         time_field: String = string("timestamp.field").default("timestamp");
     }
 }
@@ -143,7 +143,7 @@ impl Partitioner {
         }
     }
 
-    /// A time without an offset is in the connector's time zone.
+    /// Parses a timestamp into milliseconds since 1970. A time without a UTC offset is interpreted in the connector's time zone.
     fn parse_time(&self, text: &str) -> Option<i64> {
         let local = || self.zone.to_timestamp(text.parse().ok()?).ok();
         text.parse::<Timestamp>()
@@ -159,7 +159,8 @@ impl Partitioner {
         Ok(epoch_ms + i64::from(self.zone.to_offset(time).seconds()) * 1000)
     }
 
-    /// The next multiple of the interval since midnight, or midnight if that is earlier and the interval is shorter than a day.
+    /// Returns the time of the next scheduled file rotation: the next multiple of `interval_ms`, counted from local midnight. With an
+    /// interval shorter than a day, it is never later than the next midnight.
     pub fn next_scheduled_ms(&self, now_ms: i64, interval_ms: i64) -> i64 {
         let since_midnight = self.local_ms(now_ms).unwrap_or(now_ms).rem_euclid(DAY_MS);
         let next = (since_midnight / interval_ms + 1).saturating_mul(interval_ms);
@@ -167,7 +168,8 @@ impl Partitioner {
     }
 }
 
-/// A field whose name has dots is found before a nested one.
+/// Looks up a field in the record's value. A name with dots is first tried as one top-level field name, and then as a path to a nested
+/// field.
 fn field<'a>(record: &'a SinkRecord, name: &str) -> Result<&'a Value> {
     let root = &record.record.value.value;
     let nested = || name.split('.').try_fold(root, |value, name| value.get(name));
@@ -190,7 +192,8 @@ fn field_text(record: &SinkRecord, name: &str) -> Result<String> {
     }
 }
 
-/// Accepts the letters that Joda-Time and `SimpleDateFormat` have in common. Joda-Time's `Y` is the calendar year.
+/// Compiles a Joda-Time date pattern as a `SimpleDateFormat`, accepting only pattern letters that both support. `Y` is read as the
+/// calendar year, as in Joda-Time.
 fn date_format(pattern: &str, locale: &str) -> Result<SimpleDateFormat, String> {
     let mut pieces: Vec<String> = pattern.split('\'').map(str::to_owned).collect();
     let is_english =

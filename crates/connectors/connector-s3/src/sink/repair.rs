@@ -1,4 +1,5 @@
-//! Encodes the files of a commit again, from replayed records, if the store has lost the parts of their uploads.
+//! Rebuilds already committed files from records that are consumed again, if the object store has lost the parts of their multipart
+//! uploads.
 //!
 //! MinIO deletes a multipart upload's part metadata before it publishes the object, so an interrupted upload may be impossible to
 //! complete. The sink's commit file maps each record to its object, so the rebuilt objects do not depend on the current time.
@@ -13,11 +14,12 @@ use crate::commit::Commit;
 
 pub(super) struct Repair {
     pub commit: Commit,
-    /// The keys of the files to write.
+    /// The S3 object keys of the files that the repair must write again.
     pub keys: Vec<String>,
-    /// For each record of the commit that has yet to be replayed: the index of its file set, and its timestamp.
+    /// The records of the S3 commit under repair that must still be consumed again, each as the index of its set of output files and its
+    /// timestamp.
     expected: std::vec::IntoIter<(usize, i64)>,
-    /// A batch for each file set that contains an object to repair.
+    /// The record batches being rebuilt: one for each set of committed files that contains an S3 object to repair.
     batches: BTreeMap<usize, Batch>,
 }
 

@@ -11,10 +11,10 @@ use crate::commit::CommitLog;
 
 #[derive(Default)]
 pub(super) struct ReplayCheck {
-    /// The start offsets of the commits after the current one, newest first.
+    /// The start offsets of the S3 commits that follow the one being checked, newest first.
     later_starts: Vec<i64>,
     next_offset: i64,
-    /// The end offset of the commit that is being checked.
+    /// The end offset of the stored S3 commit against which redelivered records are currently being checked.
     end_offset: i64,
     /// By timestamp, the number of records in the current S3 commit that the consumer has not yet redelivered.
     timestamps: HashMap<i64, usize>,

@@ -46,9 +46,9 @@ settings! {
     pub(super) struct SinkConfig {
         bucket: BucketConfig = BucketConfig::declaration();
         .group("Format");
-        /// The format of the files with values.
+        /// The file format in which record values are written to S3.
         value_format: Format = class("format.class").required();
-        /// Whether keys are written too.
+        /// Whether record keys are written to S3 in addition to the values.
         stores_keys: bool = boolean("store.kafka.keys").default(false);
         /// The format of the files with keys.
         key_format: Format = class("keys.format.class").default(Format::Avro).low();
@@ -56,16 +56,16 @@ settings! {
         stores_headers: bool = boolean("store.kafka.headers").default(false);
         /// The format of the files with headers.
         header_format: Format = class("headers.format.class").default(Format::Avro).low();
-        /// Whether a tombstone is a bad record, is skipped, or has its key written to its own directory.
+        /// How a tombstone is handled: it is treated as an error, it is skipped, or its key is written to a separate directory.
         on_null: NullBehavior = string(ON_NULL).default("fail");
-        /// The directory of tombstones.
+        /// The name of the S3 directory to which tombstone records are written.
         tombstone_directory: String = string("tombstone.encoded.partition")
             .default("tombstone")
             .non_empty()
             .low();
         /// The compression of JSON files.
         json_codec: CodecName = string("s3.compression.type").default("none").one_of(&["none", "gzip"]);
-        /// The level of gzip for JSON files; -1 is 6.
+        /// The gzip compression level for JSON files. -1 selects the default level, 6.
         gzip_level: i32 = int("s3.compression.level").default(-1).between(-1, 9).low();
         /// The compression of Avro files.
         avro_codec: CodecName = string("avro.codec")
@@ -75,9 +75,9 @@ settings! {
         parquet_codec: CodecName = string("parquet.codec")
             .default("snappy")
             .one_of(&["none", "uncompressed", "snappy", "gzip", "zstd"]);
-        /// How JSON files have decimals.
+        /// The format in which decimals are written to JSON files.
         decimal_format: DecimalFormat = string("json.decimal.format").default("BASE64").low();
-        /// Whether Avro schemas have Connect's names, versions and parameters.
+        /// Whether the written Avro schemas include the names, versions and parameters of the Connect schemas.
         has_connect_metadata: bool = boolean("connect.meta.data").default(true).low();
         .only("schema.compatibility", "NONE", "records are not projected to another schema; each schema has its own files");
         .ignore(&["enhanced.avro.schema.support", "allow.optional.map.keys", "schemas.cache.*"]);
@@ -86,18 +86,20 @@ settings! {
         .group("Rotation");
         /// A Kafka partition's files are committed when they have this many records.
         flush_size: usize = int("flush.size").required().at_least(1);
-        /// Files are committed when their records span this time, or when they have been open that long.
+        /// The rotation interval. Files are committed when the timestamps of their records span this interval, or when they have been
+        /// open for this long.
         rotate_interval_ms: i64 = long("rotate.interval.ms").default(-1).high();
-        /// Files are committed at multiples of this time since midnight.
+        /// The interval in milliseconds at which files are committed. The schedule is aligned to midnight.
         schedule_interval_ms: i64 = long("rotate.schedule.interval.ms").default(-1);
-        /// The bytes that a task buffers for all its partitions. Beyond it, the largest is committed.
+        /// The maximum number of bytes that a task buffers across all its partitions. When it is exceeded, the partition with the most
+        /// buffered data is committed to S3.
         buffer_memory: usize = long("s3.buffer.memory").default(64 << 20).between(1024, 1 << 30);
         .ignore(&["rotate.file.on.partition.change", "partitioner.max.open.files", "max.write.duration.ms"]);
         .ignore(&["s3.elastic.buffer.*", "retry.backoff.ms", "max.files.scan.limit"]);
         .group("Objects");
         /// What separates topic, partition and offset in a file's name.
         file_delimiter: String = string("file.delim").default("+").checked_by(check_delimiter).low();
-        /// The digits of the offset in a file's name.
+        /// The number of digits to which the offset in a file name is padded with zeros.
         offset_width: usize = int("filename.offset.zero.pad.width").default(10).between(0, 40).low();
         /// The size of the parts of a multipart upload.
         part_size: usize = int("s3.part.size").default(25 << 20).at_least(5 << 20).low();
@@ -107,7 +109,7 @@ settings! {
         rewrites_missing_files: bool = boolean("s3.rewrite.missing.files").default(false).low();
         /// Whether files have the tags startOffset, endOffset and recordCount.
         has_tags: bool = boolean("s3.object.tagging").default(false).low();
-        /// Further tags, as key:value.
+        /// Additional tags for the S3 objects, each as key:value.
         tags: Vec<String> = list(TAGS).low();
         .only("s3.schema.partition.affix.type", "NONE", "schema names are not part of object keys");
         .refuse(&["s3.acl.canned"], "use a bucket policy, or the object ownership \"bucket owner enforced\"");
@@ -139,7 +141,7 @@ pub(super) struct Settings {
     pub part_size: usize,
     pub has_conditional_writes: bool,
     pub rewrites_missing_files: bool,
-    /// The user's own tags; none without tagging.
+    /// The user-defined tags for each S3 object; not set if object tagging is disabled.
     pub tags: Option<Vec<(String, String)>>,
 }
 

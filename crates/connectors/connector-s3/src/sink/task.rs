@@ -19,7 +19,7 @@ struct PartitionState {
     consumed: ConsumerProgress,
     /// The timestamp that the timestamp extractor returned for the first record of the buffered batch.
     first_time_ms: Option<i64>,
-    /// When the batch is committed at the latest, by the wall clock.
+    /// The wall-clock time by which the partition's buffered records must be committed to S3.
     deadline_ms: Option<i64>,
 }
 
@@ -66,8 +66,8 @@ impl Task {
                 deadline_ms: None,
             }
         });
-        // Reread the commit log after an offset gap: another task may have owned the partition, and a task without buffered records is
-        // not notified of rebalances.
+        // If offsets were skipped, reload the partition's commits from S3, because another task may have owned it in between. A task
+        // without buffered records is not notified of rebalances.
         let has_gap = |next: i64| record.offset > next && state.writer.end_offset() <= Some(record.offset);
         if state.batch.records() == 0 && state.consumed.next_offset.is_none_or(has_gap) {
             state.writer.recover(&self.bucket, &self.settings, record.offset).await?;
@@ -165,8 +165,8 @@ impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
         let now_ms = jiff::Timestamp::now().as_millisecond();
         self.commit_overdue(now_ms).await?;
-        // Validate records that S3 has already committed by adding them to a throwaway batch, so that invalid ones are reported again.
-        // Their dead letters may not have been written before that commit.
+        // Validate redelivered records that are already committed to S3 by adding them to a throwaway batch. Invalid ones must be
+        // reported again, because their dead letters may not have been written before that commit.
         let mut discarded = Batch::default();
         for (index, record) in records.iter().enumerate() {
             let outcome = if self.is_replayed(record).await? {
@@ -199,8 +199,9 @@ impl SinkTask for Task {
     }
 }
 
-/// The wall-clock deadline for committing a new batch. Besides the rotation schedule, `rotate.interval.ms` applies too, because an idle
-/// topic has no record that would end the batch.
+/// Computes the wall-clock time at which a new batch of records must be committed to S3: the next scheduled rotation or the end of
+/// `rotate.interval.ms`, whichever is first. The interval applies here too, because on an idle topic no later record would trigger the
+/// rotation.
 fn deadline_ms(settings: &Settings, now_ms: i64) -> Option<i64> {
     let aged = settings.rotate_interval_ms.map(|interval| now_ms.saturating_add(interval));
     let scheduled = settings

@@ -60,7 +60,8 @@ impl Writer {
     /// Reads the partition's last commit from S3 and completes any uploads that the previous task left unfinished. `next_offset` is the
     /// consumer's position.
     pub async fn recover(&mut self, bucket: &Bucket, settings: &Settings, next_offset: i64) -> Result<()> {
-        // Discard a file repair that has not begun and reread the last commit, because another task may have repaired it meanwhile.
+        // Discard a planned repair of the last commit's S3 files if it has not begun, and reread that commit, because another task may
+        // have repaired the files meanwhile.
         if self.repair.take_if(|repair| !repair.has_begun()).is_some() {
             self.last = None;
         }
@@ -233,7 +234,8 @@ impl Writer {
                     bucket.abort(upload).await;
                 }
             }
-            // Do not abort the uploads, because the conflicting write may be this task's own earlier attempt to create the commit object.
+            // Do not abort the multipart uploads: the commit object that this write conflicts with may be from this task's own earlier
+            // attempt.
             None => {}
         }
         Err(ConnectError::retriable(format!("Another task has written the commit {key}")))
@@ -258,7 +260,8 @@ impl Writer {
     }
 }
 
-/// The error for a lost upload. It is retriable, because the restarted task repairs the commit.
+/// Creates the error for a multipart upload that the object store has lost. It is retriable, because the restarted task repairs the
+/// incomplete commit.
 fn lost_upload(key: &str) -> ConnectError {
     ConnectError::retriable(format!("The store has lost the upload of {key}"))
 }

@@ -14,7 +14,8 @@ use crate::bucket::Bucket;
 use settings::{SourceConfig, TASK_COUNT, TASK_INDEX};
 use task::Task;
 
-/// Confluent's `S3SourceConnector` in its mode `RESTORE_BACKUP`, for what [`crate::S3Sink`] wrote.
+/// A source connector that restores the records that [`crate::S3Sink`] wrote to S3, compatible with Confluent's `S3SourceConnector` in
+/// `RESTORE_BACKUP` mode.
 pub struct S3Source;
 
 #[async_trait]

@@ -19,8 +19,8 @@ struct OpenFile {
     decoder: Decoder,
 }
 
-/// Reads the records of one S3 commit. It holds all of the commit's files, which fitted into the sink's memory budget. All its errors are
-/// data errors.
+/// Reads back the records that the S3 sink wrote in one commit. All of the commit's files are held in memory; the sink's memory limit
+/// bounded their size. Every failure is reported as a data error.
 pub(super) struct Records {
     partition: Partition,
     file_sets: Vec<[Option<OpenFile>; 3]>,
@@ -31,7 +31,7 @@ pub(super) struct Records {
     timestamp: i64,
 }
 
-/// The commit's files in the order of its uploads, or the key of one that is missing or has another size.
+/// Downloads the files of a sink commit, in upload order. If a file is missing or has an unexpected size, returns its object key instead.
 pub(super) async fn download(bucket: &Bucket, commit: &Commit) -> Result<Result<Vec<Bytes>, String>> {
     let requests: Vec<_> = commit.uploads().map(|upload| bucket.get(&upload.key)).collect();
     let found: Vec<_> = stream::iter(requests).buffered(MAX_CONCURRENT_DOWNLOADS).try_collect().await?;

@@ -30,7 +30,8 @@ settings! {
         sink_name: Option<String> = string(SINK_NAME);
         /// How often the bucket is listed for new commits.
         poll_interval: Duration = long("s3.poll.interval.ms").default(60_000).at_least(1);
-        /// Whether a missing or damaged file fails the task, or the rest of its commit is skipped.
+        /// What happens if a file is missing or damaged: either the task fails, or it skips the remaining records that the sink committed
+        /// together with that file.
         on_error: OnError = string("behavior.on.error").default("fail");
         task_index: Option<i64> = external(TASK_INDEX);
         task_count: Option<i64> = external(TASK_COUNT);

@@ -19,7 +19,7 @@ const MAX_BATCH_RECORDS: usize = 2000;
 const MAX_BATCH_BYTES: usize = 1 << 20;
 const MAX_POLL_WAIT: Duration = Duration::from_millis(500);
 
-/// A partition's commits that are still to be restored.
+/// The sets of files (commits) that the S3 sink wrote for one partition, and that this source task has yet to restore to Kafka.
 struct Backlog {
     log: CommitLog,
     /// The start offsets of the S3 sink commits that remain to be restored, newest first; never empty.
@@ -104,7 +104,7 @@ impl Task {
         Some((offset.integer("commit")?, offset.integer("records").unwrap_or(0)))
     }
 
-    /// Opens the S3 files of a partition's next sink commit for reading, unless they are not visible in the bucket yet.
+    /// Opens the next set of files that the S3 sink connector committed for a partition, unless they are not visible in the bucket yet.
     async fn open_next(&mut self, mut backlog: Backlog) -> Result<()> {
         let start_offset = backlog.starts.pop().expect("a backlog is not empty");
         let restored = match self.position(&backlog.log.partition) {

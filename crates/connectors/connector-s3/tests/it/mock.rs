@@ -13,7 +13,7 @@ use axum::serve::ListenerExt;
 pub enum Fault {
     /// This request and all later ones fail.
     Outage,
-    /// This request takes effect and fails; all later ones fail.
+    /// The mock applies this request but returns an error for it. All later requests fail too.
     OutageAfterEffect,
     /// The mock executes the request, but the client gets an error, as if the response were lost.
     LostResponse,

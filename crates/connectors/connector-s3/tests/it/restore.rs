@@ -1,4 +1,4 @@
-//! The source's offsets, its tasks, missing objects, and the stored format of commits.
+//! Tests of the S3 source connector: source offsets, multiple tasks, missing objects, and the stored format of the sink's commits.
 
 use std::ops::Range;
 

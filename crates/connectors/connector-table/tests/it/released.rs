@@ -1,5 +1,5 @@
-//! Released settings keep their name, type, default and accepted values. New settings, choices and plugins are allowed, and so is
-//! implementing a setting that was refused or ignored.
+//! Tests that connector settings from earlier releases keep their name, type, default and accepted values. New settings, choices and
+//! plugins are allowed, as is implementing a setting that used to be rejected or ignored.
 //!
 //! `tests/released/RELEASE.tsv` has a row for each setting of each `ConfigDef`. To record a release, add it to `RELEASES` and run this
 //! test at that commit with `UPDATE=1` and `--all-features`. An existing file is never rewritten.
@@ -19,7 +19,7 @@ mod common;
 
 const RELEASES: &[&str] = &["ec0ba18"];
 
-/// Sample setting values. A custom validator is recorded as the subset of them that it accepts.
+/// Sample setting values. The test describes a setting's custom validator by listing which of these values it accepts.
 const SAMPLES: &[&str] = &[
     "",
     "-1",

@@ -51,7 +51,7 @@ macro_rules! settings {
         }
 
         impl $name {
-            /// The definitions and the parser of these settings.
+            /// Returns the definitions of this configuration's settings, together with a function that parses their values.
             $visibility fn declaration($($($parameter: $parameter_type),*)?) -> $crate::Declaration<Self> {
                 use $crate::declare::*;
                 let mut definition = $crate::ConfigDef::new()$(.$first_method($($first_argument)*))*;
@@ -68,7 +68,7 @@ macro_rules! settings {
     };
 }
 
-/// Reads a value from validated settings. The second argument is the prefix of its names.
+/// A function that reads a value from validated settings. Its second argument is the prefix of the setting names to read.
 type Reader<T> = Box<dyn Fn(&Config, &str) -> Result<T, ConfigProblem> + Send + Sync>;
 
 /// The definitions of some settings, and the parser that makes a `T` of their values.
@@ -79,7 +79,8 @@ pub struct Declaration<T> {
 }
 
 impl<T: 'static> Declaration<T> {
-    /// `reader` gets the validated settings and the prefix of its names. [`crate::settings!`] generates it.
+    /// Creates a settings declaration from its `definition` and a `reader` function, which builds the typed struct from the validated
+    /// settings and their name prefix. [`crate::settings!`] generates the reader.
     pub fn new(
         definition: ConfigDef,
         reader: impl Fn(&Config, &str) -> Result<T, ConfigProblem> + Send + Sync + 'static,
@@ -94,7 +95,8 @@ impl<T: 'static> Declaration<T> {
         Self::new(definition, move |config, outer| (self.reader)(config, &format!("{outer}{prefix}")))
     }
 
-    /// Defines these settings only if `is_defined`, for settings that only some classes of a connector have.
+    /// Includes these settings only if `is_defined` is true. Use it when several connector classes share a configuration, but only some
+    /// of them have these settings.
     pub fn only_if(self, is_defined: bool) -> Declaration<Option<T>> {
         match is_defined {
             true => Declaration::new(self.definition, move |config, prefix| {
@@ -104,7 +106,7 @@ impl<T: 'static> Declaration<T> {
         }
     }
 
-    /// The same settings, converted after they are read.
+    /// Returns a declaration of the same settings that applies `convert` to the parsed result.
     pub fn map<U: 'static>(self, convert: fn(T) -> U) -> Declaration<U> {
         Declaration::new(self.definition, move |config, prefix| (self.reader)(config, prefix).map(convert))
     }
@@ -118,7 +120,8 @@ impl<T: 'static> Declaration<T> {
         self.read(&self.definition.check(properties)?)
     }
 
-    /// Reads settings that a [`ConfigDef`] with these definitions has parsed.
+    /// Converts `config` to the typed settings. It must have been parsed by a [`ConfigDef`] that includes this declaration's setting
+    /// definitions.
     pub fn read(&self, config: &Config) -> Result<T, ConfigProblem> {
         (self.reader)(config, "")
     }
@@ -181,7 +184,8 @@ pub mod declare {
     }
 }
 
-/// Adds a setting with the comment of its field, and returns its name.
+/// Adds a setting to `definition` and returns its name. `doc`, the doc comment of the struct field that declares the setting, becomes its
+/// documentation.
 fn add_setting(definition: &mut ConfigDef, setting: Setting, doc: &str) -> String {
     let name = setting.name.clone();
     let setting = if doc.is_empty() { setting } else { setting.doc(doc.trim()) };
@@ -193,7 +197,8 @@ fn raw_value<'a>(config: &'a Config, name: &'a str) -> RawValue<'a> {
     RawValue { name, text: config.string(name), original: config.originals().get(name).map(String::as_str) }
 }
 
-/// Whether `T` suits the setting: it must hide a password, and parse every allowed value and the default.
+/// Whether the Rust type `T` can hold the setting. It must parse every allowed value and the default, and it must be a secret type if the
+/// setting is a password.
 fn fits<T: FromSetting>(setting: &Setting) -> bool {
     let unset = (!setting.required).then(|| setting.default.as_deref().unwrap_or_default());
     let mut values = setting.recommended_values().iter().copied().chain(unset);

@@ -76,7 +76,8 @@ impl ConfigDef {
         names.iter().fold(self, |def, name| def.define(Setting::string(*name).ignored()))
     }
 
-    /// Refuses settings that are not implemented and would change the data, unless they are empty. A `*` in a name matches any text.
+    /// Declares settings that are rejected unless empty, because they are not implemented and ignoring them would change the data. A `*`
+    /// in a name matches any text.
     pub fn refuse(self, names: &[&str], reason: &str) -> Self {
         names.iter().fold(self, |def, name| def.define(Setting::string(*name).refused(reason)))
     }

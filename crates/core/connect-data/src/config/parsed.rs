@@ -5,8 +5,8 @@ use std::fmt;
 use super::setting::split_list;
 use super::{ConfigDef, Properties, Setting, SettingType, Support};
 
-/// The result of [`ConfigDef::parse`]. Values are trimmed, as in Kafka. A getter without `optional` in its name is for settings that are
-/// required or have a default, and returns an empty value, zero or false for any other that is not set.
+/// The settings parsed by [`ConfigDef::parse`], with values trimmed as in Kafka. Getters without `optional` in their name are meant for
+/// settings that are required or have a default; for an unset setting they return an empty value, zero or false.
 ///
 /// A getter panics if the name is neither defined nor set, so a mistyped name never reads as false. [`crate::settings!`] finds that
 /// mistake at compile time.
@@ -53,7 +53,7 @@ impl Config {
         &self.originals
     }
 
-    /// The user's settings that start with `prefix`, without it.
+    /// Returns the user's settings whose names start with `prefix`, with that prefix removed.
     pub fn with_prefix(&self, prefix: &str) -> Properties {
         let stripped =
             |(name, value): (&String, &String)| Some((name.strip_prefix(prefix)?.to_owned(), value.clone()));

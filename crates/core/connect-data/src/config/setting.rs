@@ -120,7 +120,8 @@ pub(super) fn split_list(value: &str) -> Vec<&str> {
     if value.trim().is_empty() { Vec::new() } else { value.split(',').map(str::trim).collect() }
 }
 
-/// One setting. It is optional, without a default, of medium importance and obeyed unless stated otherwise.
+/// The definition of a Connect setting. By default a setting is optional, has no default value, has medium importance, and is implemented
+/// rather than ignored or rejected.
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct Setting {

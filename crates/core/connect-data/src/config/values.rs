@@ -29,7 +29,7 @@ impl RawValue<'_> {
 
 /// A type that the value of a setting can have.
 pub trait FromSetting: Sized {
-    /// The validator of a setting that does not name its own.
+    /// The default validator for settings of this type, used unless a setting specifies its own.
     const VALIDATOR: Option<Validator> = None;
     /// Whether the type can hold a password: `Debug` must not show it.
     const IS_SECRET: bool = false;
@@ -119,12 +119,12 @@ impl FromSetting for Verbatim {
 pub struct Secret(String);
 
 impl Secret {
-    /// The trimmed text, as Kafka reads it.
+    /// Returns the secret as plain text, trimmed of surrounding white space as in Kafka.
     pub fn expose(&self) -> &str {
         self.0.trim()
     }
 
-    /// The text with its leading and trailing white space, as Debezium reads it.
+    /// Returns the secret's text without trimming leading or trailing whitespace, which is how Debezium reads it.
     pub fn expose_verbatim(&self) -> &str {
         &self.0
     }
@@ -158,7 +158,7 @@ impl<T> Named<T> {
         ConfigProblem::invalid(&self.name, reason)
     }
 
-    /// This setting, unless only `alias` is set.
+    /// Chooses between a setting and its alias: returns `alias` if the user set only that one, otherwise this setting.
     pub fn or_alias<'a>(&'a self, alias: &'a Self) -> &'a Self {
         if alias.is_set && !self.is_set { alias } else { self }
     }

@@ -12,9 +12,10 @@ use crate::{
 /// The mapping of one connector's change events to CloudEvents.
 struct Origin {
     connector: &'static str,
-    /// The parts of an event's id after the name: a label, and a field of the block `source`.
+    /// The components of a CloudEvents id that follow the connector name. Each is a label and the field of the change event's source
+    /// block that supplies its value.
     id: &'static [(&'static str, &'static str)],
-    /// The envelope's fields that are in `data`; all if it is empty.
+    /// The fields of the Debezium envelope that are copied into the CloudEvent's data attribute. An empty list means all fields.
     data: &'static [&'static str],
 }
 
@@ -39,7 +40,7 @@ const METADATA: &str = "value,id:generate,type:generate,traceparent:header,dataS
 
 settings! {
     struct CloudEventsConfig {
-        /// Whether an event has the iodebezium attributes.
+        /// Whether each CloudEvent includes Debezium's extension attributes, whose names start with iodebezium.
         has_extensions: bool = boolean("extension.attributes.enable").default(true);
         .only("serializer.type", "json", AVRO);
         .only("data.serializer.type", "json", AVRO);
@@ -72,7 +73,8 @@ struct CloudEventsConverter {
 }
 
 impl Converter for CloudEventsConverter {
-    /// As in Debezium, the result is null for heartbeats, transaction boundaries and schema changes.
+    /// Serializes a Debezium change event as a CloudEvent. As in Debezium, the result is null for heartbeats, transaction boundaries and
+    /// schema changes.
     fn serialize(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<Written> {
         let name = data.schema.as_ref().and_then(Schema::name).unwrap_or_default();
         let envelope = match &data.value {

@@ -8,7 +8,7 @@ use crate::{
     settings,
 };
 
-/// A full cache of parsed schemas is emptied.
+/// The size limit of the cache of parsed schemas, in bytes. The cache is cleared when it is full.
 const MAX_CACHED_SCHEMA_BYTES: usize = 4 << 20;
 
 settings! {
@@ -62,12 +62,13 @@ struct JsonConverter {
     options: Options,
     has_schemas: bool,
     fixed_schema: Option<Schema>,
-    /// The JSON of each schema.
+    /// A cache of each schema's serialized JSON.
     written: SchemaCache<Vec<u8>>,
     /// The parsed schemas, keyed by their JSON.
     parsed: BTreeMap<String, Option<Schema>>,
     parsed_bytes: usize,
-    /// The last envelope up to its payload, and its schema. The schema is most of a record, and comparing it is far cheaper than parsing it.
+    /// A cache of the last JSON envelope's text before its payload, and the schema parsed from it. The schema makes up most of a record,
+    /// and comparing its text is far cheaper than parsing it again.
     last: Option<(String, Option<Schema>)>,
 }
 

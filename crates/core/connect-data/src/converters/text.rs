@@ -28,7 +28,7 @@ pub(super) fn create(properties: &Properties) -> Result<Box<dyn Converter>> {
 #[derive(Clone, Copy, PartialEq)]
 enum Charset {
     Utf8,
-    /// Each character up to `last` is one byte.
+    /// A single-byte character set, which encodes each code point up to its maximum as one byte of the same value.
     SingleByte {
         last: u8,
     },
@@ -72,7 +72,7 @@ impl Charset {
         }
     }
 
-    /// As in Java, invalid bytes become the replacement character.
+    /// Decodes bytes in this character set. As in Java, invalid bytes become the Unicode replacement character.
     fn decode(self, bytes: &[u8]) -> Cow<'_, str> {
         match (self, bytes) {
             (Self::Utf8, _) => String::from_utf8_lossy(bytes),

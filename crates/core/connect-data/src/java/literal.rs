@@ -111,8 +111,8 @@ impl<'a> Tokens<'a> {
     }
 }
 
-/// Finds the elements' common schema, and widens numbers to it. Other mixed types get no schema. `None` if nulls are mixed with values
-/// that have a common schema.
+/// Infers a common schema for the elements of a collection, widening numbers as needed. Other mixtures of types are returned without a
+/// schema. Returns `None` if nulls are mixed with values that have a common schema.
 fn align(elements: Vec<SchemaAndValue>) -> Option<(Option<Schema>, Vec<Value>)> {
     let is_number =
         |schema: &Schema| schema.schema_type() <= SchemaType::Float64 && schema.logical().is_none();

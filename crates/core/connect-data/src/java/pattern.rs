@@ -7,7 +7,8 @@ use headwater_java_regex::{LimitError, Regex};
 const MAX_PROGRAM_BYTES: usize = 10 << 20;
 
 /// Translates a Java regular expression for the `regex` crate. Unlike in Java, `\w` matches all Unicode letters; existing table and
-/// column lists rely on that. A pattern with look-around has Java's ASCII classes, because Unicode ones exceed its size limit.
+/// column lists rely on that. A pattern with look-around keeps Java's ASCII character classes, because Unicode classes would exceed the
+/// backtracking engine's size limit.
 fn translated(pattern: &str) -> String {
     let unicode = translate(pattern, Ascii::Nothing);
     if headwater_java_regex::needs_backtracking(&unicode) {
@@ -22,7 +23,8 @@ fn compile(pattern: &str) -> Result<Regex, String> {
         .map_err(|reason| format!("Invalid regex: {reason}"))
 }
 
-/// A pattern that must match the whole text, as with Java's `Matcher.matches`. The error is one line.
+/// Compiles a Java regular expression so that it must match the whole input, as with `Matcher.matches`. An invalid pattern gives a
+/// one-line error message.
 ///
 /// Patterns with look-around or backreferences are rejected at compile time, so that matching never returns an error.
 pub fn full_match_regex(pattern: &str) -> Result<regex::Regex, String> {

@@ -13,7 +13,7 @@ pub(super) const DATE_PATTERN: &str = "yyyy-MM-dd";
 pub(super) const TIME_PATTERN: &str = "HH:mm:ss.SSS'Z'";
 pub(super) const TIMESTAMP_PATTERN: &str = "yyyy-MM-dd'T'HH:mm:ss.SSS'Z'";
 
-/// Java's `toString`, except that bytes are in base64 and not an object's address.
+/// Formats a value as Java's `toString` does, except that a byte array is printed in base64 instead of as an object address.
 impl fmt::Display for Value {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -52,14 +52,14 @@ fn join(items: impl Iterator<Item = String>, separator: &str) -> String {
     items.collect::<Vec<_>>().join(separator)
 }
 
-/// The text that `SimpleHeaderConverter` writes and [`super::parse_literal`] reads.
+/// Formats a value as Kafka's `SimpleHeaderConverter` does. [`super::parse_literal`] parses the result.
 pub fn literal_text(value: &Value) -> String {
     let entry = |key: &Value, value: &Value| format!("{}:{}", embedded(key), embedded(value));
     match value {
         Value::Date(_) | Value::Time(_) | Value::Timestamp(_) => {
             let epoch_ms = value.epoch_ms().unwrap_or_default();
-            // Use the time-only format just for non-date values on 1970-01-01. Kafka uses it for everything before 1970-01-02, which
-            // loses the date.
+            // Omit the date only for TIME and TIMESTAMP values on 1970-01-01. Kafka omits it for every value before 1970-01-02, which
+            // loses information.
             let pattern = match epoch_ms {
                 0..DAY_MS if !matches!(value, Value::Date(_)) => TIME_PATTERN,
                 _ if epoch_ms % DAY_MS == 0 => DATE_PATTERN,

@@ -258,7 +258,8 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 }
 
-/// Finds a member's field without copying its name. Members usually come in the schema's order.
+/// Finds the index of the schema field for a JSON member name, without copying the name. It tries the next field first, because members
+/// are usually in schema order.
 struct FieldIndex<'a> {
     schema: &'a Schema,
     expected: usize,

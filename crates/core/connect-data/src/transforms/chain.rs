@@ -21,7 +21,7 @@ struct Stage {
 settings! {
     /// The settings under `transforms.ALIAS.` that every transform has.
     struct StageConfig {
-        /// The class name.
+        /// The class name of the transform.
         plugin: TransformPlugin = class("type").required();
         /// The alias of a predicate that selects the records to transform.
         predicate: Named<Option<String>> = string("predicate");
@@ -33,7 +33,7 @@ settings! {
 settings! {
     /// The settings under `predicates.ALIAS.` that every predicate has.
     struct PredicateConfig {
-        /// The class name.
+        /// The predicate's class name.
         plugin: PredicatePlugin = class("type").required();
     }
 }
@@ -48,7 +48,7 @@ impl TransformChain {
         Ok(Self { stages: stages.collect::<Result<_>>()? })
     }
 
-    /// The settings of the transforms and predicates that a connector's settings name.
+    /// Builds the setting definitions of all transforms and predicates that a connector's configuration lists.
     pub fn config_def(properties: &Properties) -> ConfigDef {
         let mut def = ConfigDef::new();
         for alias in aliases(properties, "transforms") {
@@ -87,7 +87,8 @@ impl TransformChain {
         self.stages.is_empty()
     }
 
-    /// None if a transform dropped the record. The error comes with the class of the transform that failed.
+    /// Applies the transforms to a record in order. Returns `None` if one of them drops the record. An error includes the class name of
+    /// the transform that failed.
     pub fn apply(&mut self, mut record: Record) -> Result<Option<Record>, (&'static str, ConnectError)> {
         for stage in &mut self.stages {
             if let Some(predicate) = &stage.predicate

@@ -44,7 +44,8 @@ impl Configurable for ExtractField {
     }
 }
 
-/// A backtick closes a name only at the end or before a dot, and only if no backslash escapes it.
+/// Splits a dotted field path into names, which may be quoted with backticks. A backtick ends a quoted name only if it is unescaped and
+/// is followed by a dot or the end of the path.
 fn parse_path(text: &str) -> Result<Vec<String>> {
     let mut path = Vec::new();
     let mut pieces = text.split('.');

@@ -60,7 +60,7 @@ pub(super) fn unknown_field(name: &str) -> ConnectError {
     ConnectError::data(format!("Unknown field: {name}"))
 }
 
-/// A struct without fields that has the name, version, documentation and parameters of `schema`.
+/// Starts a struct schema that has no fields yet, copying the name, version, documentation and parameters of `schema`.
 pub(super) fn struct_like(schema: &Schema) -> SchemaBuilder {
     SchemaBuilder::structure().basics_of(schema)
 }
@@ -92,7 +92,7 @@ impl Entries {
         self.0.iter().position(|(key, _)| key.as_str() == Some(name))
     }
 
-    /// The value of a key, which is added with null if it is absent.
+    /// Returns a mutable reference to the map's value for `name`, inserting null first if the key is absent.
     pub fn entry(&mut self, name: &Arc<str>) -> &mut Value {
         let position = self.position(name).unwrap_or_else(|| {
             self.0.push((name.clone().into(), Value::Null));
@@ -119,7 +119,7 @@ impl From<Entries> for Value {
     }
 }
 
-/// Some fields of a struct in a new schema.
+/// Copies selected fields of a struct, possibly renamed, into a struct with a new schema.
 pub(super) struct Projection {
     schema: Schema,
     /// For each field of `schema`, its index in the original struct.

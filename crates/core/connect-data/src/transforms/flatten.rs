@@ -18,7 +18,7 @@ struct Delimiter(String);
 
 settings! {
     struct FlattenConfig {
-        /// The text between the names of the levels.
+        /// The delimiter with which the names of nested fields are joined into one flattened field name.
         delimiter: String = string("delimiter").default(".");
     }
 }
@@ -72,7 +72,8 @@ impl Delimiter {
         }
     }
 
-    /// A field is optional if any struct around it is, and inherits its part of that struct's default.
+    /// Appends the flattened fields of the struct schema `nested` to `flat`. A field becomes optional if any enclosing struct is
+    /// optional. A field without its own default takes it from the enclosing struct's default value.
     fn fields(
         &self,
         nested: &Schema,
@@ -103,7 +104,7 @@ impl Delimiter {
     }
 }
 
-/// A null struct yields a null for each of its fields.
+/// Appends the values of a struct's fields to `flat`, recursing into nested structs. A null struct yields a null for each of its fields.
 fn flatten_values(schema: &Schema, value: Value, flat: &mut Vec<Value>) -> Result<()> {
     let defaults = Defaults(!value.is_null());
     let values = match value {

@@ -79,9 +79,9 @@ settings! {
     struct HeaderFromConfig {
         /// The fields that become headers.
         fields: Vec<Arc<str>> = list("fields").required().non_empty();
-        /// The names of the headers, in the order of the fields.
+        /// The names of the headers to create, one for each entry of the fields setting and in the same order.
         headers: Vec<Arc<str>> = list("headers").required().non_empty();
-        /// With move, the fields are removed.
+        /// Whether the fields are copied or moved into headers. With move, the original fields are removed.
         operation: Operation = string("operation").required().one_of_exactly(Operation::NAMES);
         defaults: Defaults = Defaults::setting();
     }

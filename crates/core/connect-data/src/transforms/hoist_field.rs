@@ -15,7 +15,7 @@ pub(super) struct HoistField {
 
 settings! {
     struct HoistFieldConfig {
-        /// The name of the field.
+        /// The name of the single field in which the record's key or value is wrapped.
         field: Arc<str> = string("field").required();
     }
 }

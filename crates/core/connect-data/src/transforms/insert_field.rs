@@ -27,15 +27,16 @@ pub(super) struct InsertField {
 
 settings! {
     struct InsertFieldConfig {
-        /// The field for the topic. A final ! makes it required.
+        /// The name of the field in which to insert the topic name. Append ! to make the field required.
         topic_field: Option<String> = string("topic.field");
-        /// The field for the partition. A final ! makes it required.
+        /// The name of the field in which to insert the record's partition. A trailing ! makes it a required field.
         partition_field: Option<String> = string("partition.field");
-        /// The field for the offset, in sinks only. A final ! makes it required.
+        /// The name of the field in which to insert the record's offset, for sink connectors only. A trailing ! makes it a required
+        /// field.
         offset_field: Option<String> = string("offset.field");
-        /// The field for the timestamp. A final ! makes it required.
+        /// The name of the field in which to insert the record's timestamp. Append ! to make the field required.
         timestamp_field: Option<String> = string("timestamp.field");
-        /// The field for static.value. A final ! makes it required.
+        /// The name of the inserted field that holds static.value. End the name with ! to make the field required in the schema.
         static_field: Option<String> = string("static.field");
         /// The value of static.field.
         static_value: Named<String> = string("static.value");

@@ -21,7 +21,7 @@ settings! {
     struct MaskFieldConfig {
         /// The fields to mask.
         fields: Vec<Arc<str>> = list("fields").required().non_empty();
-        /// The new value of all these fields, which must then be numbers or strings.
+        /// The value that replaces each masked field. If it is set, the masked fields must be numbers or strings.
         replacement: Option<Arc<str>> = string("replacement").non_empty().low();
         defaults: Defaults = Defaults::setting();
     }

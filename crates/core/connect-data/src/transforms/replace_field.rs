@@ -49,10 +49,10 @@ settings! {
         exclude: Vec<Arc<str>> = list("exclude").default("");
         /// If not empty, the only fields to keep.
         include: Vec<Arc<str>> = list("include").default("");
-        /// Old and new names, such as foo:bar,abc:xyz.
+        /// The fields to rename, as OLD:NEW pairs, such as foo:bar,abc:xyz.
         renames: Renames = list("renames").default("");
         defaults: Defaults = Defaults::setting();
-        /// The former name of exclude. The fields of both are removed.
+        /// The former name of the exclude setting. If both are set, the fields listed in either one are removed.
         blacklist: Vec<Arc<str>> = list("blacklist").low();
         /// The former name of include. It applies if that is empty.
         whitelist: Vec<Arc<str>> = list("whitelist").low();

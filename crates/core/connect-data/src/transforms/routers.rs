@@ -13,7 +13,7 @@ pub(super) struct RegexRouter {
 }
 
 impl RegexRouter {
-    /// A full cache of routes is emptied.
+    /// The maximum number of cached mappings from original to new topic names. A full cache is cleared.
     const MAX_ROUTES: usize = 4096;
 
     pub fn with(regex: &str, replacement: &str) -> Result<Self> {
@@ -38,7 +38,7 @@ impl RegexRouter {
 
 settings! {
     struct RegexRouterConfig {
-        /// A regular expression for the whole topic name.
+        /// A regular expression that must match the whole topic name.
         regex: String = string("regex").required().validator(Validator::BacktrackingRegex);
         /// The new name, in which $1 is the first group.
         replacement: String = string("replacement").required();
@@ -69,7 +69,7 @@ pub(super) struct TimestampRouter {
 
 settings! {
     struct TimestampRouterConfig {
-        /// The new name, with ${topic} and ${timestamp}.
+        /// The format of the new topic name, in which ${topic} and ${timestamp} are replaced by the record's topic and timestamp.
         topic_format: String = string("topic.format").default("${topic}-${timestamp}").high();
         /// A SimpleDateFormat pattern, in UTC.
         timestamp_format: SimpleDateFormat = string("timestamp.format").default("yyyyMMdd").high();

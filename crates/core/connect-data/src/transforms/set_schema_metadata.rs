@@ -16,9 +16,9 @@ pub(super) struct SetSchemaMetadata {
 
 settings! {
     struct SetSchemaMetadataConfig {
-        /// The new name.
+        /// The name to give the schema.
         name: Option<String> = string("schema.name").high();
-        /// The new version.
+        /// The version to set on the schema.
         version: Option<i32> = int("schema.version").high();
         defaults: Defaults = Defaults::setting();
     }

@@ -1,4 +1,4 @@
-//! `TimestampConverter`: between text, Unix time and the logical types.
+//! The `TimestampConverter` transform: converts between formatted strings, Unix time, and Connect's Date, Time and Timestamp types.
 
 use std::sync::Arc;
 
@@ -50,11 +50,11 @@ settings! {
     struct TimestampConverterConfig {
         /// The field to convert; empty for the entire value.
         field: Option<Arc<str>> = string("field").default("").high();
-        /// The new representation.
+        /// The type to which the timestamp is converted.
         target: Target = string("target.type").required().one_of_exactly(Target::NAMES);
         /// A SimpleDateFormat pattern in UTC, to read or write strings.
         format: Option<SimpleDateFormat> = string("format").default("");
-        /// The unit of Unix time, read or written.
+        /// The unit of Unix timestamps, in both the input and the output of the transform.
         precision: UnixPrecision = string("unix.precision")
             .default("milliseconds")
             .low()
@@ -92,7 +92,8 @@ impl Configurable for TimestampConverter {
 const NO_FORMAT: &str =
     "TimestampConverter requires format option to be specified when using string timestamps";
 
-/// Truncates toward zero and saturates, as Java's `TimeUnit`.
+/// Converts a time from one unit to another; each unit is given in nanoseconds. Like Java's `TimeUnit`, it truncates toward zero and
+/// saturates on overflow.
 fn change_unit(time: i64, from_ns: i128, to_ns: i128) -> i64 {
     (i128::from(time) * from_ns / to_ns).clamp(i64::MIN.into(), i64::MAX.into()) as i64
 }

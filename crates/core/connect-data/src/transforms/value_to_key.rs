@@ -19,7 +19,7 @@ pub(super) struct ValueToKey {
 
 settings! {
     struct ValueToKeyConfig {
-        /// The fields of the key.
+        /// The fields of the record value from which the new record key is built.
         fields: Vec<Arc<str>> = list("fields").required().non_empty();
         defaults: Defaults = Defaults::setting();
     }

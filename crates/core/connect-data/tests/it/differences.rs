@@ -1,4 +1,5 @@
-//! Where Java loses data or fails, and this crate does not. `docs/connectors/converters.md` and `transforms.md` list these cases.
+//! Tests of inputs on which the Java converters and transforms lose data or fail, but this crate's do not.
+//! `docs/connectors/converters.md` and `transforms.md` list these cases.
 
 use crate::recorded::Interpreter;
 

@@ -1,4 +1,5 @@
-//! Replays what the Java classes returned for the same input (`conformance/oracles/connect-data`).
+//! Compares converters, transforms and predicates with the recorded output of the Java classes for the same input
+//! (`conformance/oracles/connect-data`).
 //!
 //! | Command | Effect |
 //! | --- | --- |

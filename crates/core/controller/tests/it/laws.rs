@@ -10,8 +10,9 @@ use headwater_protocol::metadata::MetadataRecord;
 
 use crate::world::World;
 
-/// After every decision: a leader is an active ISR member; the ISR and the ELR are disjoint subsets of the replicas; the ISR of a
-/// single-replica partition can be empty only with ELR; every replica has a directory.
+/// Asserts the invariants that must hold after every controller operation: a leader is an active ISR member; the ISR and the ELR are
+/// disjoint subsets of the replicas; a single-replica partition can have an empty ISR only if ELR is enabled; every replica has a log
+/// directory.
 pub fn invariants(controller: &Controller) {
     let image = controller.image();
     for topic in image.topics.iter() {
@@ -43,7 +44,7 @@ fn through_bytes(record: &MetadataRecord, version: MetadataVersion) -> MetadataR
     MetadataRecord::decode_value(&writer.into_bytes()).expect("can be decoded")
 }
 
-/// Replaying the log or a snapshot, after encoding and decoding the records, gives the same state.
+/// Checks that replaying the metadata log or a snapshot, after encoding and decoding its records, reproduces the controller's state.
 pub fn replay(world: &World) {
     let version = world.controller.image().features.metadata_version().unwrap_or(MetadataVersion::DEFAULT);
     let config = world.controller.config().clone();
@@ -67,7 +68,8 @@ pub fn replay(world: &World) {
     }
 }
 
-/// A broker that loads the log in batches of `size` gets the same image, and each delta reports all its changes.
+/// Checks that a broker that loads the metadata log in batches of `size` records gets the same image as the controller, and that each
+/// delta reports all its changes.
 fn loaded(world: &World, size: usize) {
     let mut loader = Loader::new(Image::default());
     let mut offset = Offset(0);

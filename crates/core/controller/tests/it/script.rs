@@ -37,7 +37,7 @@ fn expand(word: &str) -> String {
     }
 }
 
-/// The words of each line of a command.
+/// Splits a test script command into lines, and each line into words.
 pub fn lines(command: &str) -> Vec<Vec<String>> {
     command.lines().map(words).collect()
 }

@@ -1,5 +1,5 @@
-//! Times the largest request. The bound is loose: it detects a complexity regression, not a slow machine. `cargo test --release -p
-//! headwater-controller speed -- --nocapture` prints the figures.
+//! Measures how long the controller takes to handle the largest request. The time limit is generous, so that it detects a complexity
+//! regression but tolerates a slow machine. `cargo test --release -p headwater-controller speed -- --nocapture` prints the timings.
 
 use std::time::Instant;
 

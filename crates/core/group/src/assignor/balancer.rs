@@ -72,7 +72,8 @@ impl Balancer {
     pub(super) fn most_loaded(&mut self, sizes: &[i64]) -> Option<Owner> {
         if self.high_next <= self.high_start {
             if self.high_end <= self.high_start && self.high_start > 0 {
-                // All of the most loaded members were excluded, so start a new candidate range at the next most loaded member.
+                // All members with the most partitions have been excluded from giving one up, so continue with those that have the next
+                // most.
                 self.high_level = self.size_at(self.high_start - 1, sizes);
             } else {
                 self.high_level -= 1;

@@ -106,7 +106,8 @@ impl Builder {
         }
     }
 
-    /// Moves partitions of one topic until its subscribers are balanced or the most loaded have none left. True if one moved.
+    /// Moves partitions of one topic between its subscribers until they are balanced, or until the most loaded members have no partition
+    /// of it left. Returns whether any partition moved.
     fn balance_topic(&mut self, topic: Uuid) -> bool {
         if self.balancer.begin(&self.subscribers[&topic], &self.sizes) <= 1 {
             return false;

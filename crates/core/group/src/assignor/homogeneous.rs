@@ -36,7 +36,8 @@ pub(super) fn assign(
             }
         }
         if may_have_more && quota > 0 && group.members.len() - index as usize > extra {
-            // Lower this member's quota by one: it has no extra partition to keep, and enough later members can take one.
+            // Do not give this member one of the partitions left over by an even split: it has no extra partition to keep, and enough
+            // later members can take one.
             quota -= 1;
             may_have_more = false;
         }

@@ -17,7 +17,7 @@ struct RangeSplit {
     /// The topic's next unassigned partition, out of `count` partitions.
     next: i32,
     count: i32,
-    /// Partitions per member, and the number of members that still get an extra one.
+    /// The base number of partitions per member. `extra` counts the members that are still to get one more.
     quota: i32,
     extra: i32,
 }

@@ -13,7 +13,7 @@ use crate::state::classic::group::{ClassicGroup, ClassicState};
 use crate::state::classic::member::Member;
 use crate::timers::{Deadline, TimerKey, Timers};
 
-/// How long a member that is new may wait for its first generation (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`).
+/// How long a new member may wait for its first JoinGroup request to complete (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`).
 pub(crate) const NEW_MEMBER_JOIN_TIMEOUT_MS: i64 = 5 * 60 * 1_000;
 
 pub(crate) struct DecisionBuilder<'a> {
@@ -28,7 +28,7 @@ impl<'a> DecisionBuilder<'a> {
         Self { context, timers, group, out: Decision::default() }
     }
 
-    /// Returns the operation's records and responses, with the updated group as an in-memory change.
+    /// Finishes a classic group operation. Returns the records to write, the responses to send, and the group's new in-memory state.
     pub(crate) fn done(mut self) -> Decision {
         self.out.soft.push(Soft::Group(Arc::new(self.group)));
         self.out
@@ -125,7 +125,7 @@ impl<'a> DecisionBuilder<'a> {
         waiting.is_some()
     }
 
-    /// The JoinGroup response for this generation. Only the leader's lists the members.
+    /// Builds a member's JoinGroup response for the current generation. Only the group leader's response lists the members.
     pub(crate) fn joined(&self, member: &str) -> JoinGroupResponse {
         let group = &self.group;
         let protocol = group.protocol.as_deref().unwrap_or_default();

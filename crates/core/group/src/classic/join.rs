@@ -212,7 +212,8 @@ impl DecisionBuilder<'_> {
             initial.member_added = true;
         }
         group.put(Member::joined(Arc::clone(&id), joining.request, joining.caller, joining.ticket));
-        // Start a timer that removes the new member if it gives up, because it sends no heartbeats until the JoinGroup response.
+        // Start a timer that removes the new member if its join does not complete in time. It sends no heartbeats before the JoinGroup
+        // response, so its departure could not be detected otherwise.
         self.member_timer(&id, Some(NEW_MEMBER_JOIN_TIMEOUT_MS));
         self.rebalance_or_complete(&format!("member {id} joins; client reason: {}", joining.reason()));
     }
@@ -239,7 +240,7 @@ impl DecisionBuilder<'_> {
     pub(super) fn update(&mut self, joining: &Joining<'_>, id: &str) {
         let superseded = self.group.members.get(id).and_then(|member| member.joining);
         if let Some(ticket) = superseded {
-            // A retry supersedes the earlier request, which still needs a response to unblock its connection.
+            // Fail the member's pending JoinGroup, which this retry supersedes. It needs a response to unblock its connection.
             self.answer(ticket, join_refused(id, ErrorCode::RebalanceInProgress));
         }
         self.change(id, |member| {

@@ -90,14 +90,14 @@ pub struct Bounded {
 }
 
 impl Bounded {
-    /// A group's override clamped to the bounds, or the default.
+    /// Returns the setting's effective value for a group: the group's override, clamped to the minimum and maximum, or else the default.
     #[must_use]
     pub fn of_group(&self, own: Option<i32>) -> i32 {
         own.map_or(self.default, |own| own.min(self.max).max(self.min))
     }
 }
 
-/// In which direction a group with members may change its protocol.
+/// The directions in which a non-empty group may convert between the classic and consumer protocols.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MigrationPolicy {
     Disabled,

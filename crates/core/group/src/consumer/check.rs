@@ -14,7 +14,7 @@ pub(crate) fn is_blank(text: &str) -> bool {
     text.trim_matches(|char: char| char <= ' ').is_empty()
 }
 
-/// Checks a request before it goes to its coordinator.
+/// Validates a ConsumerGroupHeartbeat request before it is passed to the group coordinator.
 ///
 /// # Errors
 /// INVALID_REQUEST or UNSUPPORTED_ASSIGNOR, with Kafka's message.

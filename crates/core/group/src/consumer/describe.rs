@@ -12,7 +12,7 @@ use crate::state::Shard;
 use crate::state::consumer::group::ConsumerGroup;
 use crate::state::consumer::member::ConsumerMember;
 
-/// The values of `MemberType` in the response.
+/// The `MemberType` codes in a ConsumerGroupDescribe response.
 const CLASSIC_MEMBER: i8 = 0;
 const CONSUMER_MEMBER: i8 = 1;
 

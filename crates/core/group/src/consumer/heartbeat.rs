@@ -30,7 +30,7 @@ use crate::state::consumer::group::ConsumerGroup;
 use crate::state::consumer::member::{AWAY_EPOCH, ConsumerMember, LEAVE_EPOCH};
 use crate::state::{Group, Shard};
 
-/// The rebalance timeout of a request that does not set one.
+/// The sentinel value which means that a heartbeat request does not specify a rebalance timeout.
 const NOT_SAID: i32 = -1;
 
 impl Shard {

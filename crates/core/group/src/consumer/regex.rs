@@ -23,7 +23,7 @@ use crate::state::consumer::group::{ConsumerGroup, ResolvedRegex};
 use crate::state::consumer::member::ConsumerMember;
 use crate::state::{Group, Shard};
 
-/// The minimum interval between resolutions of a group's expressions.
+/// The minimum interval between two resolutions of a group's regex subscriptions into topic names.
 const MIN_INTERVAL_MS: i64 = 10_000;
 
 /// A regex resolution job without a result after this time is considered lost: it never ran, or its result could not be written.
@@ -63,8 +63,8 @@ impl RegexResult {
 }
 
 impl RegexJob {
-    /// Matches the topics of an image; the result goes back to the coordinator. Excludes topics that the sender of the triggering
-    /// heartbeat is not authorized to describe.
+    /// Matches the group's subscription regexes against the topics in the metadata image. Excludes topics that the member whose heartbeat
+    /// started this job is not authorized to describe.
     #[must_use]
     pub fn run(
         self,
@@ -154,8 +154,9 @@ impl DecisionBuilder<'_> {
     }
 }
 
-/// Whether a member that subscribes to this new regex still has partitions in its target assignment, which may need reassigning. Apache
-/// Kafka skips the group epoch bump if the regex matches no topic, leaving them without an owner until the next change.
+/// Whether any member that subscribes to this new regex still has partitions in its target assignment, which may need reassigning. If the
+/// regex matches no topic, Apache Kafka does not bump the group epoch, and so leaves those partitions without an owner until the group
+/// next changes.
 fn frees_something(group: &ConsumerGroup, regex: &str) -> bool {
     let mut members = group.members.values().filter(|member| member.regex() == Some(regex));
     members.any(|member| !group.target(&member.id).is_empty())

@@ -53,7 +53,7 @@ struct Lookups<'a> {
     known: Vec<(&'a BTreeSet<String>, Option<&'a str>, Vec<Uuid>)>,
 }
 
-/// The maximum number of distinct subscriptions in the cache.
+/// The maximum number of distinct subscriptions whose resolved topic ids are cached.
 const MAX_LOOKUPS: usize = 8;
 
 impl<'a> Lookups<'a> {

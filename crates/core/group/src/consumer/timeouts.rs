@@ -47,7 +47,8 @@ pub(crate) fn time_is_up(
     work.out
 }
 
-/// The timeout that a member exceeded, its value in milliseconds, and a description for the log.
+/// Describes the timeout that a member exceeded when the timer `key` fired: its kind, its value in milliseconds, and a message for the
+/// log.
 fn limit_exceeded(
     context: &Context<'_>,
     group: &ConsumerGroup,

@@ -148,7 +148,7 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
     Ok(group)
 }
 
-/// Whether each partition of the subscribed topics, as they are now, belongs to one member.
+/// Whether every current partition of the group's subscribed topics is assigned to exactly one member.
 ///
 /// This decides whether an upgraded group gets a metadata hash, since the classic protocol does not store the metadata that its
 /// assignment was based on. With a hash, a rejoining static member causes no reassignment. Without one, the next heartbeat bumps the

@@ -1,4 +1,5 @@
-//! The size limit of one cleanup pass. A batch stays far below the default `max.message.bytes`; the rest waits for the next pass.
+//! Limits the size of the tombstones that one offset cleanup pass writes, to keep the batch far below the default `max.message.bytes`.
+//! The remaining tombstones wait for the next pass.
 
 use crate::record::GroupRecord;
 
@@ -13,7 +14,7 @@ pub(super) struct Tombstones {
 }
 
 impl Tombstones {
-    /// Adds a tombstone. Returns false if the batch is full.
+    /// Adds a tombstone to the batch. Returns false, without adding it, if the batch is full.
     pub(super) fn push(&mut self, record: GroupRecord) -> bool {
         if self.is_full() {
             return false;

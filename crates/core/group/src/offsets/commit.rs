@@ -27,7 +27,7 @@ use crate::timers::{Deadline, TimerKey};
 /// The first version that returns GROUP_ID_NOT_FOUND for an unknown group.
 const GROUP_ID_NOT_FOUND_FROM: i16 = 9;
 
-/// The first version in which members of a consumer group commit.
+/// The first OffsetCommit version that members of a KIP-848 consumer group can use.
 const CONSUMERS_FROM: i16 = 9;
 
 /// The retention time in a request that selects the broker's default.
@@ -78,7 +78,8 @@ impl Shard {
         Decision { records, soft, events, ..Decision::answer(ticket, answer) }
     }
 
-    /// Validates the sender, and returns the renewal of its session, if any.
+    /// Checks that the sender of an OffsetCommit request may commit for the group. If the commit also renews the member's session,
+    /// returns that state change.
     fn may_commit(
         &self,
         context: &Context<'_>,

@@ -63,7 +63,8 @@ impl Shard {
         Decision { independent: records.len(), records, events, ..Decision::answer(ticket, answer) }
     }
 
-    /// Up to one batch of tombstones for offsets of deleted topics, including topics that were recreated.
+    /// Builds tombstones for the committed offsets of deleted topics, including topics that were recreated since. Returns at most one
+    /// batch of them.
     pub(crate) fn forget_deleted_topics(&self, image: &Image) -> Vec<GroupRecord> {
         // Deduplicate by group and partition, because one tombstone deletes both the committed offset and a pending transactional one.
         let (mut tombstones, mut seen) = (Tombstones::default(), BTreeSet::new());

@@ -22,8 +22,8 @@ use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 
 impl Shard {
-    /// Tombstones for expired offsets, and for empty groups without offsets. If they exceed one batch, the next pass is due
-    /// immediately.
+    /// Creates tombstones for expired offsets, and for empty groups without offsets. If they do not fit in one batch, the next expiration
+    /// pass is scheduled immediately.
     #[must_use]
     pub fn expire_offsets(&self, context: &Context<'_>) -> Decision {
         let (mut tombstones, mut events) = (Tombstones::default(), Vec::new());

@@ -27,7 +27,7 @@ use headwater_protocol::{EncodeError, FrameError};
 use self::share::ShareRecord;
 use self::streams::StreamsRecord;
 
-/// The versions of group metadata and offset commit values that Kafka 4.3.1 writes.
+/// The version of the group metadata record's value. This and `OFFSET_COMMIT_VERSION` are the versions that Kafka 4.3.1 writes.
 const GROUP_METADATA_VERSION: i16 = 3;
 const OFFSET_COMMIT_VERSION: i16 = 4;
 /// The version of all consumer group records.
@@ -35,7 +35,7 @@ const CONSUMER_GROUP_VERSION: i16 = 0;
 /// The only version of the offset commit record that stores an expiry time, which clients can request before OffsetCommit v5.
 const OFFSET_COMMIT_EXPIRING_VERSION: i16 = 1;
 
-/// A record that changes a shard. A value of `None` is a tombstone.
+/// A `__consumer_offsets` record, which changes the group coordinator's state. A value of `None` is a tombstone.
 #[derive(Clone, Debug, PartialEq)]
 pub enum GroupRecord {
     /// The group metadata record of a classic group, which stores one generation with its members and assignments.

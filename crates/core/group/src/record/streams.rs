@@ -20,7 +20,8 @@ use super::GroupRecord;
 /// The version of all streams group record values.
 const VERSION: i16 = 0;
 
-/// A record of a streams group, without the group's id. A string is a member id; a value of `None` is a tombstone.
+/// A coordinator record of a streams group, without the group id. In the variants, a `String` is a member id and a `None` value is a
+/// tombstone.
 #[derive(Clone, Debug, PartialEq)]
 pub enum StreamsRecord {
     /// The streams group's metadata record, which holds the group epoch.

@@ -89,7 +89,7 @@ fn posix_class(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxErro
     Ok(true)
 }
 
-/// Translates the character `low`, or the range that starts with it.
+/// Translates one item of a regex character class: the character `low`, or a range such as `a-z` that starts with it.
 fn range(cursor: &mut Cursor, out: &mut String, low: char) -> Result<(), SyntaxError> {
     literal(out, low);
     let dash = cursor.take("-");

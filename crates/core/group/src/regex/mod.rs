@@ -13,7 +13,8 @@ use regex::{Regex, RegexBuilder};
 
 /// The maximum nesting depth of parentheses in a regular expression.
 pub const MAX_NESTING: u32 = 200;
-/// The maximum compiled size: several hundred thousand literal characters, or 1,000 repetitions of a long name.
+/// The maximum size of a compiled subscription regex. It is enough for several hundred thousand literal characters, or for a long name
+/// repeated 1,000 times.
 pub const MAX_PROGRAM_BYTES: usize = 2 << 20;
 /// The maximum size of the DFA cache of one search.
 const MAX_CACHE_BYTES: usize = 1 << 20;
@@ -95,7 +96,8 @@ fn build(text: &str) -> Result<Regex, SyntaxError> {
         .build()
         .map_err(|error| match error {
             regex::Error::CompiledTooBig(_) => SyntaxError::TooLarge,
-            // Only two errors are left for `regex` to detect: an unknown script name, and a repetition after a flags-only group.
+            // The earlier translation has caught all syntax errors but two: an unknown Unicode script name, and a repetition after a
+            // group that only sets flags, such as `(?i)*`.
             _ if translated.contains(r"\p{") || translated.contains(r"\P{") => SyntaxError::Range,
             _ => SyntaxError::Repeat,
         })

@@ -167,7 +167,7 @@ struct Heartbeat<'a> {
     member: &'a ShareMember,
     /// The member's subscription after the request.
     subscription: &'a Subscription,
-    /// The topics of each member after the request.
+    /// Each member's subscribed topics after this heartbeat is applied.
     subscriptions: BTreeMap<&'a str, &'a BTreeSet<String>>,
     /// The union of all members' subscribed topics, once this heartbeat has been applied.
     subscribed: BTreeSet<&'a str>,
@@ -215,7 +215,8 @@ impl Heartbeat<'_> {
         (self.decision, HeartbeatOutcome { response, initialization })
     }
 
-    /// The subscribed partitions that are initialized, and those whose initialization has to be requested.
+    /// Returns two sets of subscribed partitions: those whose share state is initialized, and those whose initialization must still be
+    /// requested.
     fn partitions(&self, is_initializing: bool) -> (TopicPartitions, TopicPartitions) {
         let (mut assignable, mut missing) = (TopicPartitions::new(), TopicPartitions::new());
         for topic in self.subscribed.iter().filter_map(|name| self.context.image.topics.by_name(name)) {
@@ -266,7 +267,8 @@ impl Heartbeat<'_> {
         })
     }
 
-    /// The assignment epoch and the member's target, recomputed if they are out of date and the assignment interval is over.
+    /// Returns the assignment epoch and the member's target assignment. Recomputes them first if they are out of date and
+    /// `share.assignment.interval.ms` has passed.
     fn update_target(&mut self, epoch: i32, assignable: &TopicPartitions) -> (i32, TopicPartitions) {
         let Self { context, group, request, .. } = *self;
         let configured = &context.config.share.assignment_interval_ms;

@@ -15,7 +15,8 @@ use crate::state::share::topics::{StateTopic, StateTopics};
 use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 
-/// Partitions whose state the broker has to initialize. It reports the outcome with [`StateInitialized`].
+/// The partitions of a share group whose state the broker must initialize at the share coordinator. The broker reports the outcome with
+/// [`StateInitialized`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Initialization {
     /// The group epoch. It fences share partitions that were loaded earlier.

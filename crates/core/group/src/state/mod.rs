@@ -89,7 +89,7 @@ pub struct Shard {
     pub(crate) timers: Timers,
     /// The consumer groups whose topics have not changed since their last metadata refresh.
     pub(crate) refreshes: BTreeMap<Arc<str>, Refresh>,
-    /// The deadlines of running regex jobs, by group.
+    /// For each group whose subscription regexes are being matched against topic names, the deadline of that job.
     pub(crate) resolving: BTreeMap<Arc<str>, i64>,
     /// The state of streams groups that is not in the log.
     pub(crate) streams: BTreeMap<Arc<str>, streams::soft::SoftState>,
@@ -166,7 +166,7 @@ impl Shard {
         self.timers.len()
     }
 
-    /// A dump of the persistent state, which is equal for two shards that applied the same records.
+    /// Dumps the coordinator's persistent state as text. Two coordinators that applied the same records produce the same dump.
     #[must_use]
     pub fn replicated(&self) -> String {
         let mut text = String::new();

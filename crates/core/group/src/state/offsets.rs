@@ -12,7 +12,8 @@ use crate::record::GroupRecord;
 /// One committed offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedOffset {
-    /// The log offset of the commit record. Between a transactional commit and another one, the later record wins.
+    /// The log offset of the commit record. If a transactional offset commit conflicts with another commit, the one with the higher log
+    /// offset takes effect.
     pub record_offset: Offset,
     /// Next offset to consume.
     pub offset: i64,
@@ -50,7 +51,7 @@ pub(crate) struct Offsets {
 }
 
 impl Offsets {
-    /// Group, topic, partition and offset of every committed offset.
+    /// Iterates over all committed offsets, as tuples of group, topic, partition and offset.
     pub(crate) fn all(&self) -> impl Iterator<Item = (Arc<str>, Arc<str>, i32, i64)> {
         let topics =
             self.by_group.iter().flat_map(|(group, topics)| topics.iter().map(move |it| (group, it)));

@@ -1,4 +1,4 @@
-//! The sticky task assignor (`StickyTaskAssignor`), extended by task offsets.
+//! The sticky task assignor for streams groups (`StickyTaskAssignor`), extended to consider the task offsets that members report.
 //!
 //! No member gets more than its quota, an even share of the tasks, by stickiness. Within the quotas an active task goes to the
 //! first of:
@@ -70,7 +70,7 @@ struct History<'a> {
     standbys: BTreeMap<&'a TaskId, Vec<usize>>,
     /// For each task, the Streams processes that have its state on disk, the highest task offset first.
     on_disk: BTreeMap<&'a TaskId, BTreeSet<(Reverse<i64>, usize)>>,
-    /// The processes that had fewer active tasks than their share.
+    /// The Streams processes that had fewer than their fair share of active tasks in the previous assignment.
     underloaded: BTreeSet<usize>,
 }
 
@@ -137,7 +137,8 @@ struct Process {
 }
 
 impl Process {
-    /// The process's load: the task count of its least loaded member, then its tasks per member in fixed point.
+    /// Returns a sort key for a Streams process's load: first the task count of its least loaded member, then its average number of tasks
+    /// per member as a fixed-point number.
     fn load(&self) -> Load {
         let least = self.members.first().map_or(0, |(tasks, _)| *tasks);
         (least, ((self.tasks.len() as u64) << 32) / self.members.len() as u64)

@@ -28,7 +28,8 @@ impl Update<'_> {
         epoch
     }
 
-    /// The partitions of all members that have an endpoint, with `sender` in its new state.
+    /// Lists the assigned partitions of each member that has an interactive query endpoint. For the member that sent the heartbeat, uses
+    /// its updated state, `sender`.
     pub(super) fn partitions_by_endpoint(
         &self,
         topology: &Topology,

@@ -152,8 +152,8 @@ impl Update<'_> {
         let session = TimerKey::Member(Arc::clone(&self.group.id), Arc::clone(&member.id));
         self.timer(session, Some(self.settings.session_timeout_ms));
 
-        // Resend the assignment if the member reports other tasks, because a response may have been lost; Apache Kafka does not resend
-        // it within an epoch. Skip this if a new target assignment is pending.
+        // Resend the assignment if the member reports owning different tasks, because a response may have been lost. Apache Kafka does
+        // not resend it within an epoch. Skip this if a new target assignment is pending.
         let is_out_of_step =
             delay.is_none() && owned.is_some_and(|owned| !owned.iter().eq(member.assignment.assigned.keys()));
         let mut response = self.response(request, &before, &member, &topology, is_out_of_step);
@@ -219,7 +219,7 @@ impl Update<'_> {
         refuse(ErrorCode::FencedMemberEpoch, message)
     }
 
-    /// Returns the group's topology after this heartbeat, checked against the topics.
+    /// Returns the streams group's topology after this heartbeat, and the result of checking it against the cluster's current topics.
     fn update_topology(
         &mut self,
         request: &StreamsGroupHeartbeatRequest,

@@ -60,7 +60,8 @@ impl Update<'_> {
         Ok(HeartbeatResult { response, missing_topics: Vec::new() })
     }
 
-    /// Returns the first member that requested the shutdown of the application, this request included.
+    /// Records this heartbeat's request to shut down the streams application, if it is the first. Returns the id of the member that first
+    /// requested the shutdown, if any.
     pub(super) fn update_shutdown(&mut self, request: &StreamsGroupHeartbeatRequest) -> Option<Arc<str>> {
         let earlier = self.soft.and_then(|soft| soft.shutdown_requested_by.clone());
         if earlier.is_some() || !request.shutdown_application {
@@ -71,8 +72,8 @@ impl Update<'_> {
         Some(member)
     }
 
-    /// Computes the assignment after the initial rebalance delay. If topics changed since the last heartbeat, the next heartbeat does
-    /// it.
+    /// Computes the group's target assignment when the initial rebalance delay ends. If topics changed since the last heartbeat, the
+    /// computation is left to the next heartbeat.
     fn end_initial_delay(&mut self) {
         let group = self.group;
         if let Some(topology) = &group.topology

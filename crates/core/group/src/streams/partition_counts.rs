@@ -157,7 +157,8 @@ impl<'a> Counts<'a> {
         } else if fixed.is_empty() {
             largest
         } else {
-            // As in Kafka, compare all fixed partition counts of the topology, not only those in this copartition group.
+            // As in Kafka, require equal counts for all of the topology's repartition topics with an explicit partition count, not only
+            // for those in this copartition group.
             same_count(fixed.keys().filter_map(|topic| self.count(topic)), &internal)?
         };
         for (topic, own) in internal {

@@ -11,7 +11,7 @@ use crate::state::streams::group::StreamsGroup;
 use crate::state::streams::member::{Assignment, Member, MemberState};
 use crate::state::streams::task::{Role, TaskEpochs, Tasks};
 
-/// The member's next assignment, if it differs. `owned` is what the heartbeat says that the member runs.
+/// Computes the member's next assignment; `None` if it is unchanged. `owned` has the tasks that the member reports in its heartbeat.
 pub(super) fn next_assignment(
     group: &StreamsGroup,
     member: &Member,

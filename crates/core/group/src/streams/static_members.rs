@@ -92,7 +92,8 @@ impl Update<'_> {
     }
 }
 
-/// Whether a change of a member's metadata bumps the group epoch. A static member may restart with another client id, host or endpoint.
+/// Whether a change of a member's metadata bumps the group epoch. For a static member, a new client id, host or endpoint does not,
+/// because those may change when it restarts.
 pub(super) fn needs_rebalance(before: &Member, after: &Member) -> bool {
     let [old, new] = [before, after].map(|member| &member.metadata);
     if new.instance_id.is_none() {

@@ -1,4 +1,5 @@
-//! Random classic groups. Replay and the invariants are checked after each step. Once faults stop, every request must get a response.
+//! Randomized tests of classic groups. After each step they check the invariants, and that replaying the log gives the same state. Once
+//! faults stop, every request must get a response.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -44,7 +44,7 @@ struct Client {
     wishes: bool,
     epoch: i32,
     joined: bool,
-    /// For a classic client: whether it still has to send SyncGroup, and the members if it is the leader.
+    /// Whether this classic-protocol client still has to send SyncGroup. If it is the group leader, `leads` lists the members.
     syncs: bool,
     leads: Vec<String>,
     waits: bool,
@@ -67,7 +67,7 @@ struct RandomScenario {
     seed: u64,
     number: u64,
     lives: u64,
-    /// Group epoch and member epochs when they were last seen.
+    /// The group epoch that the test last observed. `member_epochs` has the same for each member.
     epoch: i32,
     member_epochs: BTreeMap<String, i32>,
 }

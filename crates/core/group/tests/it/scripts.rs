@@ -70,7 +70,7 @@ impl<'a> Words<'a> {
     }
 }
 
-/// The consumer protocol's subscription to one topic.
+/// Encodes a subscription to one topic in the consumer protocol's format.
 fn subscription(topic: &str) -> Vec<u8> {
     let mut bytes = vec![0, 0, 0, 0, 0, 1, 0, topic.len() as u8];
     bytes.extend(topic.as_bytes());

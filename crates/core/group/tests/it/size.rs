@@ -17,8 +17,8 @@ use crate::world::{Outcome, World};
 
 const GROUPS: usize = 100_000;
 const MEMBERS: usize = 10_000;
-/// The time limit of one coordinator operation. It allows for a busy machine: unoptimized, an operation takes 45 to 850 ms, and a
-/// generation of ten thousand members 4 s.
+/// The time limit for one coordinator operation, generous enough for a busy machine. In a debug build, an operation takes 45 to 850 ms,
+/// and a rebalance of 10,000 members takes 4 s.
 const LONG: Duration = Duration::from_secs(30);
 
 /// A test coordinator, and the duration of its slowest operation.

@@ -35,7 +35,7 @@ pub struct World {
     pub dropped: u128,
     /// The requests that await a response, by request number: the client's name, and the function that converts the response.
     asked: BTreeMap<u64, (String, ToAnswer)>,
-    /// Skips comparing the state before and after each decision, which is slow for large states.
+    /// Whether the test skips comparing the coordinator's state before and after each operation, which is slow for large states.
     pub large: bool,
     /// While set, appends to the coordinator's log fail.
     pub broken: bool,

@@ -44,7 +44,8 @@ pub use crate::log::WithLog;
 /// Identifies a producer's last batch. Compaction never drops it, because the producer state depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LastRecord {
-    /// Offset of the producer's last data record. `None` if its epoch has none; then the markers of that epoch are retained.
+    /// The offset of the producer's last data record. `None` if it wrote no data in its current epoch, in which case compaction retains
+    /// that epoch's transaction markers.
     pub last_data_offset: Option<Offset>,
     /// The producer's current epoch.
     pub epoch: ProducerEpoch,

@@ -43,7 +43,7 @@ impl OffsetMap {
         self.entries
     }
 
-    /// The map covers all records up to this offset.
+    /// Returns the offset up to which the log's records have been added to the offset map.
     pub(super) fn latest_offset(&self) -> Offset {
         self.latest
     }
@@ -88,7 +88,7 @@ impl OffsetMap {
         true
     }
 
-    /// The last offset of a key.
+    /// Looks up the latest offset at which a record key occurs.
     pub(super) fn get(&self, key: &[u8]) -> Option<Offset> {
         let entry = &self.table[self.find(hash(self.key, key))?];
         entry[2].checked_sub(1).map(|offset| Offset(offset as i64))

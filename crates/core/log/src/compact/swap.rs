@@ -56,8 +56,8 @@ impl Replacement {
         self.old.iter().map(|segment| segment.base())
     }
 
-    /// Swaps in the new segment while the log stays in use. Blocks on syncs, so it needs a dedicated thread. Returns the files to
-    /// delete after a delay for readers; otherwise the next startup deletes them.
+    /// Swaps in the compacted segment while the log stays in use. This blocks on disk syncs, so it needs a dedicated thread. Returns the
+    /// replaced files, which the caller should delete after a delay that lets reads finish; otherwise the next startup deletes them.
     ///
     /// # Errors
     /// [`LogError::Replaced`] if the old segments have changed or are not yet durable; the log is then unmodified. After an I/O error
@@ -142,9 +142,9 @@ pub(super) fn remove_stage(disk: &dyn Disk, dir: &str, base: Offset, stage: Stag
 }
 
 impl Log {
-    /// Claims `old` for replacement if all are still in the log, none is active, and they end at or below the recovery point. No other
-    /// operation removes segments until [`Log::release`]. Returns the next segment's base offset and the offset up to which the log was
-    /// previously compacted.
+    /// Reserves the segments `old` for replacement by compaction, if all are still in the log, none is active, and they end at or below
+    /// the recovery point. No other operation removes segments until [`Log::release`]. Returns the next segment's base offset and the
+    /// offset up to which the log was previously compacted.
     fn claim(&mut self, old: &[Arc<Segment>]) -> Option<(Offset, Offset)> {
         let segments = self.segments();
         let at = segments.iter().position(|segment| Arc::ptr_eq(segment, &old[0]))?;

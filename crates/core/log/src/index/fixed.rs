@@ -88,7 +88,7 @@ impl<E: Entry> IndexFile<E> {
         }
     }
 
-    /// Leaves out the blank entries of a preallocated file.
+    /// Reduces the index's entry count to exclude the unused, zero-filled entries at the end of a preallocated file.
     fn trim_blank(&mut self, mode: ReadMode) -> io::Result<()> {
         if !self.last_stored(mode)?.is_some_and(|last| last.is_blank()) {
             return Ok(());
@@ -131,7 +131,7 @@ impl<E: Entry> IndexFile<E> {
         Ok(bytes.chunks_exact(E::SIZE).map(E::decode).collect())
     }
 
-    /// The entries of a block of the file.
+    /// Returns the index entries in block `number` of the file, reading the block unless it is the cached one.
     fn block(&mut self, number: u32, mode: ReadMode) -> io::Result<&[E]> {
         if self.block.as_ref().is_none_or(|(known, _)| *known != number) {
             let start = number * BLOCK;

@@ -342,7 +342,8 @@ impl Log {
         if !aborted.is_empty()
             && let Err(error) = self.add_aborted(&segment, &aborted)
         {
-            // Mark the log unusable: the abort markers were appended, but readers of the transaction index would miss them.
+            // Mark the log unusable: the abort markers are in the log, but their transactions could not be added to the transaction
+            // index, so readers would not know that they were aborted.
             self.poison(&error.to_string());
         }
         Ok(Appended { base_offset: first.base_offset, last_offset: last.last_offset(), max_timestamp })

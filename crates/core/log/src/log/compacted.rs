@@ -17,7 +17,7 @@ use crate::segment::Segment;
 /// Maximum size of the compacted-offset file, which holds one number.
 const MAX_NOTE: u64 = 1024;
 
-/// Writes the compacted-offset file, atomically and durably.
+/// Atomically and durably writes the file that stores the offset up to which the log has been compacted.
 pub(crate) fn note_compacted(disk: &dyn Disk, dir: &str, offset: Offset) -> Result<(), LogError> {
     let path = format!("{dir}/{COMPACTED}");
     replace_whole(disk, &path, format!("{offset}\n").as_bytes()).map_err(LogError::io(&path))
@@ -57,7 +57,7 @@ impl Log {
         Ok(())
     }
 
-    /// Updates the in-memory compacted offset after its file was written.
+    /// Sets the in-memory offset up to which the log is compacted. Call it after that offset has been written to disk.
     pub(crate) fn set_compacted_to(&mut self, offset: Offset) {
         self.compacted_to = offset;
     }
@@ -76,7 +76,8 @@ impl Log {
         Ok(())
     }
 
-    /// Lowers the compacted offset after a truncation, because records appended from `end` on are not compacted.
+    /// After the log is truncated to `end`, lowers the stored offset up to which it has been compacted, because the records appended from
+    /// `end` on will be uncompacted.
     pub(super) fn forget_compacted(&mut self, end: Offset) -> Result<(), LogError> {
         if self.compacted_to > end {
             note_compacted(self.disk.as_ref(), &self.dir, end)?;

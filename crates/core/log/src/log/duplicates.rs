@@ -20,7 +20,8 @@ const LOOK_BACK_BYTES: u64 = 64 << 20;
 /// requested again on a later retry.
 const MAX_PENDING_SEARCHES: usize = 64;
 
-/// A backward search for a producer's earlier batches that continues in remote storage.
+/// The state of a backward search for a producer's earlier batches, for duplicate detection. It lets the search continue from the local
+/// log into remote storage.
 #[derive(Clone, Debug)]
 pub struct BatchSearch {
     producer: (ProducerId, ProducerEpoch),
@@ -31,7 +32,7 @@ pub struct BatchSearch {
 }
 
 impl BatchSearch {
-    /// The lowest offset that has been searched.
+    /// The lowest offset reached so far by the backward search for a producer's earlier batches.
     #[must_use]
     pub fn before(&self) -> Offset {
         self.before
@@ -59,14 +60,14 @@ impl BatchSearch {
         self.bytes_left = self.bytes_left.saturating_sub(bytes.len() as u64);
     }
 
-    /// Marks the offsets from `offset` on as searched.
+    /// Makes the backward search for a producer's batches continue below `offset`.
     pub fn skip_to(&mut self, offset: Offset) {
         self.before = self.before.min(offset);
     }
 }
 
 impl Log {
-    /// Takes the oldest search that an append has requested.
+    /// Dequeues the oldest pending search for a producer's earlier batches, which an append requested for duplicate detection.
     pub fn take_batch_search(&mut self) -> Option<BatchSearch> {
         (!self.batch_searches.is_empty()).then(|| self.batch_searches.remove(0))
     }
@@ -83,8 +84,8 @@ impl Log {
         }
     }
 
-    /// Continues the duplicate-detection search for a producer's recent batches in remote storage, given the batches `local` found on
-    /// disk. Returns the search to run, or `None` if none is needed.
+    /// Creates a search of remote storage for a producer's recent batches, for duplicate detection. `local` holds the batches already
+    /// found on disk. Returns `None` if no search is needed.
     fn remote_search(&self, id: ProducerId, local: &[BatchMetadata]) -> Option<BatchSearch> {
         let entry = self.producers.get(id).filter(|_| self.has_remote_prefix())?;
         let found = [local, entry.batches()].concat();
@@ -96,7 +97,8 @@ impl Log {
     /// Records the offset range of the corrupt batches that were skipped when the producer state was rebuilt.
     pub(super) fn note_unreplayed(&mut self) -> Result<(), LogError> {
         let mut skipped = self.damage();
-        // A producer snapshot at the end of the last damaged segment covers all earlier batches, so the damaged ranges need not be added.
+        // If there is a producer snapshot at the end of the last damaged segment, the producer state already includes the corrupt
+        // batches, so do not record them as skipped.
         let next =
             skipped.last().and_then(|last| self.segments.get(self.segment_for(last.offsets.start) + 1));
         if let Some(next) = next
@@ -120,7 +122,7 @@ impl Log {
         Ok(())
     }
 
-    /// Fails if the producer state may lack the latest batch of this producer.
+    /// Fails if this producer's latest batch may be in a damaged part of the log, and so may be missing from the producer state.
     pub(super) fn check_producer_known(&self, header: &BatchHeader) -> Result<(), LogError> {
         let Some(unreplayed) = &self.unreplayed else { return Ok(()) };
         let last = self.producers.get(header.producer_id).and_then(|entry| entry.last_batch());
@@ -157,7 +159,8 @@ impl Log {
         let searched_from =
             found.iter().nth_back(BATCHES_TO_RETAIN - 1).map_or(Offset::ZERO, |it| it.last_offset);
         if let Err(damaged) = self.check_undamaged(searched_from, oldest.first_offset()) {
-            // Leave the producer entry incomplete, so that the search is repeated after the damage is repaired.
+            // The searched offsets include damaged batches. Do not store the result in the producer state, so that the search for
+            // duplicates runs again after the log is repaired.
             return found.into_iter().find(|it| it.has_sequences_of(header)).map(Some).ok_or(damaged);
         }
         if let Some(search) = self.remote_search(header.producer_id, &found) {
@@ -174,7 +177,8 @@ impl Log {
         Ok(self.producers.complete(header.producer_id, &found).and_then(|it| it.find_duplicate(header)))
     }
 
-    /// The batches of the header's producer and epoch shortly before `oldest`, in order.
+    /// Scans a limited part of the log before offset `oldest` for batches with the same producer id and epoch as `wanted`, and returns
+    /// them in offset order.
     fn find_earlier_batches(
         &self,
         wanted: &BatchHeader,

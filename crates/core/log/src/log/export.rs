@@ -19,7 +19,8 @@ use crate::segment::integrity::Verification;
 
 /// The size of the ranges in which batches are read and checksummed.
 const STEP_BYTES: u64 = 4 << 20;
-/// Caps `index.interval.bytes` for remote segments, which are downloaded from one index entry to another.
+/// The upper limit on `index.interval.bytes` for a remote segment's index. Downloads start and end at index entries, so a sparser index
+/// would force larger downloads.
 const MAX_INDEX_INTERVAL_BYTES: u32 = 64 << 10;
 
 /// The local segments with records that are not in remote storage.
@@ -39,7 +40,8 @@ pub struct Uncopied {
     pub local_only_bytes: u64,
 }
 
-/// Verified batches up to the end of a closed segment, with their indexes.
+/// A closed segment prepared for upload to remote storage: its verified batches, from the first one to upload to the segment's end, and
+/// their indexes.
 pub struct ExportedSegment {
     /// The offsets that the batches cover.
     pub offsets: Range<Offset>,
@@ -51,12 +53,13 @@ pub struct ExportedSegment {
     pub max_timestamp: i64,
     /// The leader epoch entries that cover the batches to be uploaded to remote storage.
     pub epochs: Vec<EpochEntry>,
-    /// The files that are uploaded with the batches.
+    /// The segment's indexes, producer snapshot and leader epoch checkpoint, which are uploaded to remote storage together with its
+    /// record batches.
     pub indexes: SegmentIndexes,
 }
 
 impl Log {
-    /// Describes the segments with records from `tiered_end` on.
+    /// Summarizes the local segments that are not in remote storage yet: those with records at or after `tiered_end`.
     ///
     /// # Errors
     /// I/O errors.
@@ -127,7 +130,7 @@ impl Log {
         }
     }
 
-    /// Verifies and indexes the batches of `whole`, and returns the checksums of its ranges.
+    /// Reads the log slice `whole` in chunks, verifying and indexing its batches. Returns the length and CRC-32C of each chunk.
     fn verify_batches(
         &self,
         mut from: Offset,

@@ -34,7 +34,8 @@ impl Inspection {
         self.bounds.end_offset
     }
 
-    /// Verifies about `max_bytes` more, and returns how many it verified: 0 when the segment is done.
+    /// Verifies about the next `max_bytes` bytes of the segment. Returns the number of bytes verified, which is 0 at the end of the
+    /// segment.
     ///
     /// # Errors
     /// I/O errors, or [`LogError::Replaced`] if the segment has left the log.
@@ -106,8 +107,9 @@ impl Log {
         Ok(Inspection { segment, bounds, uncached, reader: None, found: Vec::new() })
     }
 
-    /// Creates the file of a scrubbed segment again, empty, after another program has deleted it. That ends the inspection. Returns the
-    /// batches that are now missing. The caller keeps retention, compaction, truncation and syncs away from the log.
+    /// Recreates a segment's `.log` file as an empty file, after verification found that another program deleted it. This ends the
+    /// segment's verification. Returns the ranges of batches that are now missing. The caller must prevent concurrent retention,
+    /// compaction, truncation and syncs.
     ///
     /// # Errors
     /// I/O errors, or [`LogError::Replaced`] if the segment has left the log.

@@ -36,8 +36,8 @@ impl Log {
         Ok(log)
     }
 
-    /// Prepares the log for reads that [skip missing batches](super::ReadPlan::skipping_missing). It writes batches of its own, so
-    /// the partition must have no other replica.
+    /// Accepts the loss of missing batches, preparing the log for reads that [skip them](super::ReadPlan::skipping_missing). This writes
+    /// batches that are not replicated, so the partition must have no other replica.
     ///
     /// # Errors
     /// I/O errors.
@@ -56,7 +56,7 @@ impl Log {
         Ok(())
     }
 
-    /// Whether [`Log::accept_losses`] has prepared all missing ranges to be skipped.
+    /// Whether [`Log::accept_losses`] has accepted the loss of all missing offset ranges, so that they can be skipped.
     #[must_use]
     pub fn skips_missing(&self) -> bool {
         self.skips_missing
@@ -90,9 +90,9 @@ impl Log {
         marker.batch(offset, epoch, (id, producer.epoch), now_ms)
     }
 
-    /// The batches that take the place of the damaged offsets before `end` when an operator accepts their loss: an abort marker for
-    /// each transaction whose marker may be lost, then empty batches. The leader writes them as a [repair](super::Repair::run), and
-    /// the followers repair their logs with them.
+    /// Builds the batches that replace the damaged offsets before `end` when an operator accepts their loss: an abort marker for each
+    /// transaction whose marker may be lost, then empty batches. The leader writes them as a [repair](super::Repair::run), and the
+    /// followers repair their logs with them.
     ///
     /// Returns `None` if the transactions that were open before the lost range cannot be aborted in it: the range has too few offsets for
     /// the abort markers, or it does not end the segment, so their real markers may still follow.
@@ -147,7 +147,7 @@ impl Log {
     }
 }
 
-/// A batch without records that covers offsets of one segment.
+/// Builds an empty record batch that spans `offsets`, which must all be in one segment.
 fn empty_batch_for(offsets: Range<Offset>, leader_epoch: LeaderEpoch, max_timestamp: i64) -> Vec<u8> {
     let options = BatchOptions { base_offset: offsets.start, leader_epoch, ..BatchOptions::default() };
     let mut builder = BatchBuilder::new(options);

@@ -72,7 +72,8 @@ impl Log {
                 Some(Size::Closed(bytes)) => segment.size()? != bytes,
                 Some(Size::Incomplete) => true,
                 Some(Size::Active) => false,
-                // In a tiered log, recheck a segment that an interrupted deletion left unlisted, so that its offsets stay readable.
+                // In a tiered log, recheck a segment that an interrupted deletion removed from the manifest but left on disk, so that its
+                // offsets stay readable.
                 None => self.is_tiered() && inventory.listed.keys().next().is_some_and(|first| base < first),
             };
             if is_deleted {
@@ -101,8 +102,8 @@ impl Log {
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))
     }
 
-    /// Records each segment's missing offsets and the manifest values against which its indexes are checked. Must run after recovery,
-    /// which resets the segments.
+    /// Applies the result of comparing the log's files with its manifest: tells each segment which of its offsets are missing, and the
+    /// values against which to check its indexes. Must run after log recovery, which resets that state.
     pub(super) fn apply_inventory(
         &mut self,
         inventory: &Inventory,
@@ -137,8 +138,9 @@ impl Log {
         Ok(())
     }
 
-    /// Corrects the leader epochs, transaction indexes and producer state that were computed while a closed segment lacked batches.
-    /// Usually the producer snapshot after that segment predates the loss, so no later segment has to be read.
+    /// After a closed segment's missing batches have been restored, recomputes the leader epochs, transaction indexes and producer state
+    /// that were built without them. Usually the producer snapshot at the segment's end was written before the batches were lost, so no
+    /// later segment has to be read.
     ///
     /// Producer snapshots at segment boundaries are corrected instead of deleted, because only they still have the sequence numbers of
     /// lost batches.
@@ -158,7 +160,8 @@ impl Log {
             state.clone()
         });
         for later in index + 1..bases.len() {
-            // Keep the producer sequences: after missing batches, replay resumes from a snapshot that may lack the repaired segment.
+            // If this later segment also has missing batches, its replay resumes from a producer snapshot that may not cover the repaired
+            // segment. So save the producer sequence numbers now, and merge them back afterwards.
             let before = self.segments[later].missing().map(|_| state.clone());
             state = self.replay_segment(state, later)?;
             state.merge_sequences(&before.unwrap_or_default());
@@ -166,7 +169,8 @@ impl Log {
                 self.correct_snapshot(&mut state)?;
             }
         }
-        // Replace the repaired segment's producer snapshot last: it is still listed as incomplete, so a restart repeats the replay.
+        // Replace the repaired segment's producer snapshot last. The segment is still marked incomplete, so after a crash before this
+        // point the producer state is rebuilt again.
         if let Some(snapshot) = first_snapshot {
             self.replace_snapshot(&snapshot)?;
         }
@@ -174,8 +178,8 @@ impl Log {
         self.note_unreplayed()
     }
 
-    /// Merges the sequence numbers from the producer snapshot at the end offset of `state` into `state`, and rewrites that snapshot if it
-    /// is missing or differs.
+    /// Updates the stored producer snapshot at the end offset of `state`. The snapshot's sequence numbers are first merged into `state`;
+    /// the snapshot is then rewritten if it is missing or differs from `state`.
     fn correct_snapshot(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
         let Some(stored) = self.snapshot_at(state.map_end_offset())? else {
             return self.write_snapshot_of(state);

@@ -73,7 +73,7 @@ pub struct Log {
     /// Whether closing the log must seal and sync the active segment even without unsynced appends, because its files may not be in their
     /// clean shutdown state.
     unsettled: bool,
-    /// Recovery has changed the active segment's length, which a clean shutdown must sync.
+    /// Whether recovery changed the length of the active segment's file. If so, a clean shutdown must sync that file.
     length_is_new: bool,
     /// Whether a segment replacement is in progress. While it is, no segment may be removed from the log.
     claimed: bool,
@@ -88,7 +88,7 @@ pub struct Log {
     /// The offset range in which damaged batches were skipped while the producer state was rebuilt. Duplicate detection lacks those
     /// batches.
     unreplayed: Option<Range<Offset>>,
-    /// The pending searches of remote storage for a producer's earlier batch, which appends request to detect duplicates.
+    /// Pending searches for a producer's earlier batches in remote storage. An append requests such a search to detect duplicates.
     batch_searches: Vec<BatchSearch>,
     /// Whether batches missing from this log are skipped as permanently lost, because no other replica can restore them; see
     /// [`Log::accept_losses`].
@@ -214,7 +214,8 @@ impl Log {
         self.segments.iter().map(|segment| segment.base())
     }
 
-    /// Refuses all further changes, for instance after a sync that failed: what is in memory may not be on disk.
+    /// Marks the log as failed, so that it rejects all further changes. Used, for instance, after a failed sync, when the state in memory
+    /// may not match the disk.
     pub fn poison(&mut self, why: &str) {
         self.poisoned.get_or_insert_with(|| why.to_owned());
     }

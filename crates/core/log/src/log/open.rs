@@ -85,7 +85,8 @@ pub struct RecoveryReport {
     pub missing_before: Option<Offset>,
     /// The file of the last segment was missing.
     pub lost_active_segment: bool,
-    /// The manifest was damaged, so the segments could not be compared with it.
+    /// Whether the manifest, the file that lists the log's segments, was damaged, so that recovery could not check the segments against
+    /// it.
     pub lost_manifest: bool,
 }
 
@@ -238,7 +239,8 @@ impl Log {
             log.sync.topic_id_found(!log.segments.is_empty());
         }
         if log.epochs.entries().is_empty() {
-            // An empty log written by Apache Kafka has no leader epochs, so do not report a rebuild.
+            // Do not report the leader epoch checkpoint as rebuilt if there are no epochs, which is normal for an empty log written by
+            // Apache Kafka.
             report.rebuilt.retain(|file| !file.ends_with(LEADER_EPOCH_CHECKPOINT));
         }
         log.restart_if_below_log_start(context, &mut report)?;
@@ -374,8 +376,8 @@ impl Log {
                 first -= 1;
             }
             if epochs_trusted {
-                // The leader epoch file dates from the last checkpoint, so its later entries may belong to records that were truncated
-                // since. The epochs of remote records were stored before their local segments were deleted.
+                // Drop leader epoch entries after the recovery point: the file dates from the last checkpoint, and their records may have
+                // been truncated since. Keep the epochs of remote records, which were stored before their local segments were deleted.
                 let remote_end =
                     if self.has_remote_prefix() { self.local_start_offset() } else { Offset::ZERO };
                 self.epochs.truncate_from_end(recovery_point.max(self.compacted_to).max(remote_end));

@@ -63,7 +63,8 @@ impl Log {
         Ok(self.replay(state, end)?.0)
     }
 
-    /// Applies the batches from the state's end offset up to `end`. Also returns the transactions that they abort.
+    /// Replays the log's batches into the producer `state`, from the offset that it has reached up to `end`. Returns the new state and
+    /// the transactions aborted in that range.
     pub(super) fn replay(
         &self,
         mut state: ProducerState,
@@ -197,7 +198,7 @@ impl Log {
         Ok(())
     }
 
-    /// Writes a snapshot of the state at the log's end, unless there is one.
+    /// Writes a producer state snapshot at the log end offset, unless one already exists there.
     pub(super) fn write_snapshot(&mut self) -> Result<(), LogError> {
         let mut state = std::mem::take(&mut self.producers);
         let result = self.write_snapshot_of(&mut state);
@@ -206,8 +207,8 @@ impl Log {
     }
 
     pub(super) fn write_snapshot_of(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
-        // Write no producer snapshot at the end of a missing range, because a snapshot at that offset is assumed to include the range's
-        // batches.
+        // Skip the producer snapshot if the batches just before its offset are missing from the log. Recovery would wrongly assume that
+        // the snapshot covers them.
         let offset = state.map_end_offset();
         if self.damage().iter().any(|it| it.is_missing() && it.offsets.end == offset) {
             return Ok(());

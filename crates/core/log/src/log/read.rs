@@ -185,8 +185,8 @@ impl ReadPlan {
         Ok(if index + 1 == self.segments.len() { size.min(self.active_size) } else { size })
     }
 
-    /// The aborted transactions of a slice from this plan; see [`Log::aborted_transactions`]. `None` if a transaction index must be
-    /// rebuilt first, which only the log can do.
+    /// Returns the aborted transactions that overlap a log slice read with this read plan; see [`Log::aborted_transactions`]. Returns
+    /// `None` if a transaction index must be rebuilt first, which requires access to the log itself.
     ///
     /// # Errors
     /// As [`ReadPlan::resolve`].
@@ -274,8 +274,9 @@ impl ReadPlan {
     }
 }
 
-/// The end position of the batches that fit into `max_bytes`; `None` if the first does not. A client would take a partial batch for an
-/// oversized record, and it would use response space that other partitions need.
+/// Returns the file position after the last whole batch that fits into `max_bytes`. If the first batch does not fit, returns its end if
+/// `min_one` is set, and otherwise `None`. Partial batches are excluded, because a client would mistake one for an oversized record, and
+/// it would use response space that other partitions need.
 fn end(
     segment: &Segment,
     first: &Located,

@@ -50,7 +50,8 @@ impl Removal {
         }
         manifest.remove(..self.first_left).map_err(LogError::into_io)?;
         for files in &self.files {
-            // Sync the directory before each segment's renames. If all segments are deleted, this first makes the new one durable.
+            // Sync the directory before renaming each segment's files for deletion. If all old segments are deleted, the first sync also
+            // makes the new active segment durable.
             disk.sync_dir(&self.dir)?;
             for path in files {
                 match disk.rename(path, &deleted(path)) {

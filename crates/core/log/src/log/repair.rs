@@ -1,4 +1,5 @@
-//! Replacing a damaged range with the batches of another replica. No valid batch is touched, so a replica can stay in the ISR.
+//! Repairs a damaged range of the log with batches fetched from another replica. No valid batch is modified, so the replica can stay in
+//! the ISR.
 //!
 //! | fetched batches | repair | after a crash |
 //! |---|---|---|
@@ -106,7 +107,8 @@ impl Log {
         })
     }
 
-    /// Renames the file `copy` over the log file of `old`. Reads that were planned on the old segment must be retried.
+    /// Replaces the `.log` file of the segment `old` by renaming the file `copy` over it. Reads that had already selected the old segment
+    /// must be retried.
     fn install_copy(&mut self, old: &Arc<Segment>, copy: &str, damage: Vec<Damage>) -> Result<(), LogError> {
         self.check_poison()?;
         old.retire();
@@ -133,8 +135,8 @@ impl Repair {
         &self.damage
     }
 
-    /// Durably repairs the range with the batches fetched from another replica at its first offset. The caller must have blocked
-    /// truncation, retention, compaction and syncs on the log since it planned the repair.
+    /// Durably repairs a damaged offset range with `fetched`, the batches that another replica returned for the range's first offset.
+    /// Truncation, retention, compaction and syncs of the log must have been blocked since the repair was planned.
     ///
     /// # Errors
     /// I/O errors.
@@ -171,7 +173,8 @@ impl Repair {
 
     fn append(&self, patch: &Patch<'_>, with_log: WithLog<'_>) -> Result<Repaired, LogError> {
         let Repair { segment, manifest, damage: Damage { bytes, offsets, .. }, .. } = self;
-        // Mark the segment as incomplete first, because a partly repaired file could have the size in the manifest by chance.
+        // Mark the segment as incomplete in the manifest first. Otherwise a partly repaired file that happens to have the expected size
+        // would look complete.
         manifest.update(|entries| entries.extend([(segment.base(), Entry::new(Size::Incomplete))]))?;
         segment.replace_tail(bytes.start, patch.bytes)?;
         if let Some(offset) = patch.continues_at {

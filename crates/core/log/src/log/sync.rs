@@ -29,7 +29,7 @@ pub struct SyncPlan {
     files: Vec<String>,
     replace: Vec<(String, Vec<u8>)>,
     dirs: Vec<String>,
-    /// The manifest update, written last, after its segments and their directory entries are durable.
+    /// The update of the segment manifest. It is written last, after the segments that it lists and their directory entries are durable.
     listing: Option<Listing>,
     end_offset: Offset,
     bytes: u64,
@@ -104,7 +104,7 @@ pub(super) struct SyncState {
     durable: Offset,
     /// Everything below this offset is durable, including indexes.
     recovery_point: Offset,
-    /// The number of directory entry changes, and how many of them are synced.
+    /// The number of changes to the partition directory's entries. `names_synced` counts those that have been synced.
     names: u64,
     names_synced: u64,
     epochs: u64,
@@ -117,8 +117,8 @@ pub(super) struct SyncState {
     /// The offsets of the producer state snapshot of the last checkpoint, and of the snapshots written since.
     snapshots: Vec<Offset>,
     topic_id_is_new: bool,
-    /// Segments sealed since the last sync, and since the last checkpoint. Sealing may truncate preallocated space and write index
-    /// entries, so they need a sync even if all their records were durable.
+    /// The rolled segments that still need a sync or a checkpoint. Rolling a segment may truncate preallocated space and write index
+    /// entries, so it needs a sync even if all its records were durable.
     sealed: Vec<Sealed>,
     sealed_since_checkpoint: Vec<Sealed>,
     seals: u64,
@@ -127,8 +127,8 @@ pub(super) struct SyncState {
     usual_step: Option<u64>,
 }
 
-/// The largest typical number of bytes per sync for which the segment is pre-filled with zeros. Writing this much twice (zeros, then
-/// data) costs less than a file system journal commit.
+/// A segment is pre-filled with zeros only if its log typically writes at most this many bytes per sync. Up to this size, writing twice
+/// (zeros, then data) costs less than the file system journal commit that extending the file would need.
 const SMALL_STEP: u64 = 80 << 10;
 /// The maximum bytes that one fsync contributes to the moving average of bytes per fsync, so that a single large one has no lasting
 /// effect.
@@ -146,13 +146,13 @@ impl SyncState {
         self.appended += bytes;
     }
 
-    /// Whether recent data syncs were small on average. One small sync among large ones must not enable writing zeros ahead, which
-    /// would double the writes of the large ones after it.
+    /// Whether recent syncs wrote little data on average, in which case the log preallocates by writing zeros. One small sync among large
+    /// ones must not enable that, because it would double the bytes written by the following large syncs.
     pub(super) fn is_in_small_steps(&self) -> bool {
         self.usual_step.is_some_and(|bytes| bytes <= SMALL_STEP)
     }
 
-    /// Returns the bytes appended since the last call, and updates the moving average.
+    /// Returns the number of bytes appended to the log since the last call, and updates the moving average of that number.
     fn take_step(&mut self) -> u64 {
         let bytes = std::mem::take(&mut self.appended);
         let step = bytes.min(LARGE_STEP);
@@ -184,7 +184,7 @@ impl SyncState {
         self.names += 1;
     }
 
-    /// Makes the next directory sync include the parent directory.
+    /// Notes that the partition directory may have just been created, so that the next directory sync also syncs its parent.
     pub(super) fn folder_may_be_new(&mut self) {
         self.folder_is_new = true;
     }
@@ -279,8 +279,8 @@ impl Log {
         }
     }
 
-    /// Plans a sync. For a checkpoint, first writes a producer snapshot and the topic ID. A checkpoint syncs several files, so use it
-    /// only after the log has grown substantially.
+    /// Returns a plan of the log's files that need an fsync. For a checkpoint, it first writes a producer snapshot and the topic ID. A
+    /// checkpoint syncs several files, so request one only after the log has grown substantially.
     ///
     /// # Errors
     /// I/O errors.

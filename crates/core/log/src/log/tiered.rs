@@ -22,13 +22,14 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 use crate::segment::expected::{Entry, Size};
 
-/// The state that a replica needs to continue a log whose first records it does not store.
+/// The state that a replica needs to start its local log after the records that are in remote storage: their offset range, leader epochs
+/// and producer state.
 pub struct LogPrefix {
     /// The offset range that the replica does not store locally: from the log start offset to its first local offset.
     pub offsets: Range<Offset>,
     /// The leader epoch history of the earlier records that the replica does not store locally.
     pub epochs: LeaderEpochs,
-    /// The producer state after the last of the earlier records that this replica does not store locally.
+    /// The producer state at the end of the log's tiered part, which precedes this replica's local log.
     pub producers: ProducerState,
 }
 
@@ -74,7 +75,8 @@ impl Log {
         let LogPrefix { offsets, mut epochs, producers } = prefix;
         epochs.truncate_from_end(offsets.end);
         epochs.truncate_from_start(offsets.start);
-        // Create the segment last. After a crash before that, the log is empty, and opening it discards the other files.
+        // Create the segment after the epoch checkpoint and the producer snapshot. A crash in between leaves an empty log, and opening it
+        // discards those files.
         self.write_topic_id()?;
         self.replace_file(LEADER_EPOCH_CHECKPOINT, &format_epochs(epochs.entries()))?;
         let installed = self
@@ -92,7 +94,8 @@ impl Log {
         replace_whole(self.disk.as_ref(), &path, bytes).map_err(LogError::io(&path))
     }
 
-    /// Adds leader epochs of remote records, newest first. Rebuilding a lost epoch checkpoint from the local batches omits them.
+    /// Adds the leader epochs of records in remote storage to the epoch cache; `earlier` lists them newest first. They are missing after
+    /// a lost epoch checkpoint was rebuilt from the local batches.
     pub fn restore_remote_epochs(&mut self, earlier: &[EpochEntry]) {
         for entry in earlier {
             self.epochs.insert(entry.epoch, entry.start_offset);
@@ -147,8 +150,8 @@ impl Log {
         }
     }
 
-    /// If a range of locally lost offsets spans `tiered_end`, the end of the remote log, splits it into two segments there, so that the
-    /// part with a remote copy can be deleted.
+    /// Splits a range of offsets that are missing from the local log into two segments at `tiered_end`, the end offset of the remote log,
+    /// so that the part with a remote copy can be deleted. Does nothing unless such a range contains `tiered_end`.
     ///
     /// # Errors
     /// I/O errors.

@@ -165,8 +165,8 @@ impl Log {
         self.restart_at(offset, None, now_ms)
     }
 
-    /// Removes all segments for a truncation to `offset`. A tiered log restarts at its log start offset instead, because a later
-    /// start would delete the remote records once this replica leads.
+    /// Removes all segments and restarts the empty log at `offset`. A tiered log restarts no later than its log start offset, because a
+    /// higher log start offset would make this replica delete the remote records once it becomes leader.
     fn truncate_all(
         &mut self,
         offset: Offset,
@@ -246,13 +246,14 @@ impl Log {
         }
     }
 
-    /// The files that were set aside and have not expired, oldest first. An operator may have removed some.
+    /// Returns the unexpired files in which data removed from the log was saved, oldest first. An operator may have deleted some of them.
     #[must_use]
     pub fn set_aside(&self) -> &[SetAside] {
         &self.set_aside
     }
 
-    /// Stops tracking the expired files that preserve data removed from the log, and returns them. The caller must delete them.
+    /// Stops tracking the expired set-aside files (saved copies of data that was removed from the log), and returns them. The caller must
+    /// delete them.
     pub fn take_old_set_aside(&mut self, now_ms: i64) -> Vec<SetAside> {
         let (over, left) = self.set_aside.drain(..).partition(|aside| aside.is_over(now_ms));
         self.set_aside = left;

@@ -1,4 +1,4 @@
-//! The text of a manifest: a header, one line per segment, and a CRC-32C of all that.
+//! The text format of a log's segment manifest: a header, one line per segment, and a CRC-32C of the preceding text.
 //!
 //! Each segment's line in the manifest has its base offset, size and largest timestamp, and the length and CRC-32C of its transaction
 //! index.

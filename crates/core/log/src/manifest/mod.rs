@@ -119,7 +119,8 @@ impl Manifest {
         }
     }
 
-    /// Removes the segments with these base offsets. On a full disk it deletes the whole file, because retention must still free space.
+    /// Removes the segments with these base offsets from the manifest. If the disk is too full to rewrite the manifest, deletes the
+    /// manifest file, so that retention can still free space.
     pub(crate) fn remove(&self, bases: impl RangeBounds<Offset>) -> Result<(), LogError> {
         match self.update(|entries| entries.retain(|base, _| !bases.contains(base))) {
             Err(error) if error.is_no_space() => self.update(Entries::clear),
@@ -164,7 +165,8 @@ impl Manifest {
 }
 
 impl Listing {
-    /// Writes the manifest if it differs. If that fails for lack of a resource, the manifest stays outdated.
+    /// Writes the manifest if the segment list has changed. A failure due to resource exhaustion is ignored, and leaves the manifest
+    /// outdated.
     pub(crate) fn store(&self) -> Result<(), LogError> {
         unless_temporary(self.try_store())
     }
@@ -180,7 +182,8 @@ impl Listing {
             return Ok(());
         }
         stored.version = *version;
-        // Create no manifest for a single-segment log, like most small partitions: the log directory's checkpoints suffice for it.
+        // Do not create a segment manifest for a log with a single segment, as most small partitions have. The log directory's checkpoint
+        // files are sufficient for such a log.
         let is_trivial =
             stored.entries.is_empty() && entries.values().all(|it| *it == Entry::new(Size::Active));
         if !is_trivial && entries != stored.entries {

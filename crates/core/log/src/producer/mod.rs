@@ -175,8 +175,8 @@ impl ProducerState {
         before.find(|first| *first != completed.first_offset).unwrap_or(completed.last_offset + 1)
     }
 
-    /// Advances the producer state past a range of lost batches, using the snapshot at its end if there is one. Transactions whose
-    /// markers may be lost are returned as aborted at offsets in that range.
+    /// Advances the producer state past a range of lost batches, using the producer snapshot at the range's end if there is one. Open
+    /// transactions whose markers may have been in the range are treated as aborted there, and are returned.
     pub(crate) fn skip_missing(
         &mut self,
         missing: Range<Offset>,

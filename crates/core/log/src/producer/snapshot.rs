@@ -28,7 +28,7 @@ pub enum SnapshotError {
     },
 }
 
-/// Writes the producers of a log; only the newest batch of each is kept in the format.
+/// Encodes a producer state snapshot. The format stores only the newest batch of each producer.
 pub fn encode<'a>(producers: impl ExactSizeIterator<Item = (ProducerId, &'a ProducerEntry)>) -> Vec<u8> {
     let mut out = Vec::with_capacity(ENTRIES_AT + 4 + producers.len() * ENTRY_SIZE);
     out.extend(VERSION.to_be_bytes());

@@ -21,7 +21,7 @@ use crate::names::FileKind;
 pub(crate) struct Preallocation {
     /// Step size in bytes for allocating blocks and extending the file; 0 disables it.
     pub(crate) preallocate: u64,
-    /// Maximum step size in bytes for writing zeros ahead; 0 disables it.
+    /// The maximum number of zero bytes written at a time to preallocate the segment file; 0 disables this.
     pub(crate) zeros: u64,
     /// Maximum step size in bytes for reserving blocks; 0 disables it.
     pub(crate) reserve: u64,
@@ -35,7 +35,7 @@ impl Preallocation {
         Preallocation { preallocate: 0, zeros: 0, reserve: 0, limit: 0 };
 }
 
-/// Minimum number of zero bytes that are written ahead.
+/// The minimum number of bytes that are preallocated by writing zeros after the end of a segment's data.
 const LEAST_HEADROOM: u64 = 32 << 10;
 /// Minimum size of a block reservation, in bytes.
 const LEAST_RESERVED: u64 = 1 << 20;
@@ -45,8 +45,8 @@ const PAGE: u64 = 4 << 10;
 static ZEROS: [u8; 16 << 10] = [0; 16 << 10];
 
 impl Segment {
-    /// Preallocates space after an append that spans `position..end`. On failure, the flag is true if the file could not be truncated
-    /// back.
+    /// Preallocates space in the segment file after an append that spans `position..end`. The boolean returned with an error is true if
+    /// the file could not be truncated back afterwards.
     pub(super) fn make_room(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -97,8 +97,8 @@ impl Segment {
         if share >= least {
             file.reserve(wanted)?;
         }
-        // Advance the reserved position even if nothing was reserved, so that free space is not checked again until the segment reaches
-        // it.
+        // Advance `reserved` even if the disk was too full to preallocate, so that free space is not checked again until the segment has
+        // grown to that size.
         state.reserved = wanted;
         Ok(())
     }
@@ -133,7 +133,8 @@ impl State {
         self.reserved = 0;
     }
 
-    /// Releases blocks that a previous process may have reserved. Skips files too short to have had a reservation.
+    /// Frees the disk blocks that an earlier broker process may have preallocated past the end of the segment file. Skips files that are
+    /// too short to have been preallocated.
     pub(super) fn give_back_unknown(&mut self) {
         if self.allocated >= 2 * LEAST_RESERVED {
             self.reserved = u64::MAX;

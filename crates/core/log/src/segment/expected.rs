@@ -69,7 +69,7 @@ impl State {
             && self.damage.iter().any(|damage| !damage.is_missing())
     }
 
-    /// Extends the checksum to the aborted transactions that were appended since it was computed.
+    /// Recomputes the expected checksum of the segment's transaction index if aborted transactions were added since it was last computed.
     pub(super) fn update_checksum(&mut self) {
         let Some(aborted) = &self.aborted else { return };
         if self.expected.transaction_index.is_none_or(|known| known.len != aborted.len() * ENTRY_SIZE) {
@@ -81,7 +81,8 @@ impl State {
 }
 
 impl Segment {
-    /// Sets the manifest entry against which the indexes are checked when they are read.
+    /// Stores the segment's largest timestamp and transaction index checksum as listed in the log's manifest file. The segment's indexes
+    /// are checked against these values when they are read.
     pub(crate) fn expect(&self, entry: &Entry, recovered_from: Option<Offset>) {
         let mut state = self.lock();
         let max_timestamp = Some(entry.max_timestamp);

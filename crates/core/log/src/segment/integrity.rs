@@ -37,7 +37,7 @@ pub enum Verification {
     Full,
 }
 
-/// The known damage and the recently appended range of a segment, which decide what a read verifies.
+/// A segment's known corruption and its recently appended byte range. A read uses them to decide which batches it must verify.
 pub(crate) struct Integrity {
     /// The first known damage that the read would reach.
     pub(crate) damage: Option<Damage>,
@@ -59,7 +59,8 @@ impl Segment {
         self.lock().damage.clone()
     }
 
-    /// Adds damage, merged with known damage that it overlaps. False if all of it was known.
+    /// Records a damaged range of the segment, merging it with known ranges that it overlaps. Returns false if the whole range was
+    /// already known.
     pub(crate) fn add_damage(&self, mut new: Damage) -> bool {
         let mut state = self.lock();
         if let Some(missing) = state.damage.last().filter(|known| known.is_missing()) {

@@ -193,7 +193,8 @@ impl Segment {
         Ok(is_valid.then(|| self.base + i64::from(entry.relative_offset)))
     }
 
-    /// The offset after the last batch, by a walk from the last index entry; the base offset when there is none.
+    /// Finds the offset after the segment's last batch by scanning from the last index entry. Returns the base offset if the segment is
+    /// empty.
     pub(crate) fn next_offset(&self) -> Result<Offset, LogError> {
         let mut state = self.lock();
         let end = self.valid_size(&mut state)?;

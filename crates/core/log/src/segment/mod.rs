@@ -45,7 +45,8 @@ pub struct TimestampOffset {
     pub offset: Offset,
 }
 
-/// Number of batch positions that are cached at the segment's end, so that tail reads need no search, and at the last lookup.
+/// The number of batch positions that a segment caches in each of two places: at its end, so that tail reads need no search, and at the
+/// most recent lookup.
 const RECENT_BATCHES: usize = 32;
 
 pub(crate) struct Segment {
@@ -65,7 +66,8 @@ pub(crate) struct State {
     size: Option<u64>,
     /// Bytes that the file is known to have.
     allocated: u64,
-    /// End of the reserved blocks; less than `allocated` if none are reserved past the end of the file.
+    /// The byte position up to which disk blocks are reserved for the segment file. It is less than `allocated` if no blocks are reserved
+    /// past the end of the file.
     reserved: u64,
     /// Whether preallocating the segment file, by writing zeros or reserving blocks, has failed. It is then not attempted again.
     no_headroom: bool,
@@ -90,7 +92,7 @@ pub(crate) struct State {
     damage: Vec<Damage>,
     /// Whether the segment's index files must be rebuilt, because they do not reflect the currently known damaged ranges.
     indexes_outdated: bool,
-    /// This process created the segment, so it has checked the CRC of every batch.
+    /// Whether this process created the segment, and so has already checked the CRC of every batch in it.
     is_own: bool,
     /// The file position of the first byte appended since the segment's file was opened; `None` once the segment is closed.
     fresh_from: Option<u64>,

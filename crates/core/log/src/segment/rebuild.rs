@@ -35,7 +35,7 @@ impl Segment {
         }
     }
 
-    /// Loads the indexes, and returns whether they exist and match the last batches.
+    /// Loads the segment's indexes. Returns false if they are missing, outdated or inconsistent with the segment's last batches.
     fn load_what_fits(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         Ok(!state.indexes_outdated
             && self.load_indexes(state, mode)?

@@ -177,8 +177,8 @@ impl Segment {
         Ok((file, len))
     }
 
-    /// Returns the batch of the last index entry before the recovery point, and truncates the indexes to it. `None` if the whole
-    /// segment must be scanned.
+    /// Finds the batch at which recovery can start scanning: the last indexed one before the recovery point. Truncates the indexes to
+    /// that entry. Returns `None` if the whole segment must be scanned.
     fn trusted_start(
         &self,
         state: &mut State,

@@ -9,7 +9,8 @@ use crate::error::LogError;
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 
 impl Segment {
-    /// Renames the segment's files to the suffix of `stage`, the `.log` last. Blocks readers meanwhile.
+    /// Renames the segment's files so that they have the suffix for `stage`, such as `.swap`. The `.log` file is renamed last. Readers
+    /// are blocked meanwhile.
     pub(crate) fn rename(&self, stage: Stage) -> Result<(), LogError> {
         let mut state = self.lock();
         self.flush_indexes(&mut state)?;

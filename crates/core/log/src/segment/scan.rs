@@ -66,7 +66,7 @@ impl Window {
         position >= self.start && position + len as u64 <= self.start + self.bytes.len() as u64
     }
 
-    /// `len` bytes at `position`, or fewer when the region ends at `end` before.
+    /// Reads `len` bytes at file position `position` through the buffer. Returns fewer if the position `end` comes first.
     fn get(&mut self, position: u64, len: usize, end: u64) -> io::Result<&[u8]> {
         let len = len.min(end.saturating_sub(position) as usize);
         if !self.holds(position, len) {
@@ -90,7 +90,7 @@ pub(crate) struct HeaderScan {
     skips: Vec<Range<u64>>,
     /// The batch size from which the scan reads only the next batch header instead of a full chunk, to avoid reading record data.
     sparse_from: usize,
-    /// The number of bytes per read after a batch that is smaller than `sparse_from`.
+    /// The read-ahead size in bytes, used while the scanned batches are small (below `sparse_from` bytes).
     chunk: usize,
 }
 
@@ -128,7 +128,7 @@ impl HeaderScan {
         self
     }
 
-    /// Makes the scan avoid reading the records of batches of `bytes` or more.
+    /// Makes the scan read only the header of any batch whose size is at least `bytes`.
     pub(crate) fn sparse_from(mut self, bytes: usize) -> HeaderScan {
         (self.sparse_from, self.window.chunk) = (bytes, HEADER_SIZE);
         self
@@ -192,7 +192,7 @@ impl HeaderScan {
         Ok(Some(Ok(located)))
     }
 
-    /// The following batches whose headers are already in the read buffer.
+    /// Iterates over the next batches of the segment for as long as their headers are already in the read buffer.
     pub(crate) fn buffered(&mut self) -> impl Iterator<Item = Located> {
         std::iter::from_fn(|| {
             let is_read = self.window.holds(self.position, HEADER_SIZE);

@@ -23,8 +23,9 @@ pub(crate) fn into_permanent(error: io::Error) -> io::Error {
 }
 
 impl Segment {
-    /// Syncs the `.log`, and for a checkpoint the indexes too, without the segment's lock. Files that were closed are closed again,
-    /// because after a crash the segments to sync may exceed the open file limit. Skips a segment that has left the log.
+    /// Syncs the segment's `.log` file, and for a checkpoint also its indexes, without holding its lock. A file that had to be opened for
+    /// the sync is closed afterwards, because after a crash there may be more segments to sync than the open file limit allows. Does
+    /// nothing if the segment was removed from the log.
     ///
     /// # Errors
     /// I/O errors. Also fails if the `.log` no longer exists under its name: an unlinked file's data is lost when the process exits,
@@ -53,8 +54,8 @@ impl Segment {
         Ok(file)
     }
 
-    /// Checks that the segment's path still refers to the open `.log` file. The log's own renames cannot race with this: they hold the
-    /// segment's lock or follow its retirement.
+    /// Checks that no other program has removed, renamed or replaced the segment's open `.log` file. The log's own renames cannot race
+    /// with this: they hold the segment's lock, or happen after the segment has left the log.
     fn check_name(&self, file: &dyn DiskFile) -> io::Result<()> {
         let state = self.lock();
         let path = self.path(FileKind::Log);

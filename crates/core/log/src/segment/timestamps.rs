@@ -30,8 +30,8 @@ impl Segment {
         self.log_file(&mut state)?.modified_ms().map_err(self.failed(FileKind::Log))
     }
 
-    /// The segment's age for local retention and the copy lag. The modification time replaces a record timestamp in the future,
-    /// which would otherwise keep the segment on disk.
+    /// Computes the segment's age, for local retention and for the delay before it is copied to remote storage. If the largest record
+    /// timestamp is in the future, which would keep the segment on disk, the file's modification time is used instead.
     pub(crate) fn local_age_ms(&self, now_ms: i64) -> Result<i64, LogError> {
         self.with_temporary_handles(|| {
             let time_ms = match self.largest_timestamp()? {
@@ -97,7 +97,8 @@ impl Segment {
         Ok(None)
     }
 
-    /// Where a search for a timestamp may start; `None` when the time index does not fit the batches.
+    /// Uses the time index to find the file position from which to scan for `timestamp`; `None` if the index is inconsistent with the
+    /// segment's batches.
     fn start_for_timestamp(
         &self,
         state: &mut State,

@@ -34,8 +34,8 @@ pub(super) fn is_zero(file: &Arc<dyn DiskFile>, start: u64, end: u64) -> io::Res
     Ok(true)
 }
 
-/// Whether a write was lost between an invalid batch and the next valid one (or the end of the file), which shows as a zeroed sector.
-/// Record data in a corrupt batch can contain such zeros too, so a batch that is valid except for one bit does not count.
+/// Detects a lost write by looking for a zeroed sector between an invalid batch and the next valid one (or the end of the file). Record
+/// data can also contain such zeros, so a batch that differs from a valid one by only one bit is treated as corrupt instead.
 pub(super) fn has_hole(
     file: &Arc<dyn DiskFile>,
     region: Range<u64>,
@@ -47,9 +47,9 @@ pub(super) fn has_hole(
     let mut sector = [0; SECTOR as usize];
     while position < end {
         let next = ((position / SECTOR + 1) * SECTOR).min(end);
-        // Decide whether zeros in a partial sector can indicate a lost write. Sector writes are atomic, so a last sector in which a valid
-        // batch starts was written, unless it holds only that batch's leading zeros. The first sector may start with previously synced
-        // data.
+        // An all-zero sector indicates a lost write, but skip partial sectors whose zeros prove nothing. If a valid batch starts in the
+        // last sector (with more than its leading zeros), that sector was written, because sector writes are atomic. In the first sector,
+        // which may start with synced data, a few zeros may be just the start of a base offset.
         let left = next.next_multiple_of(SECTOR) - next;
         let is_whole = left < OFFSET_BYTES || ends_file;
         if is_whole && (position > start || next - position >= OFFSET_BYTES) {
@@ -66,8 +66,8 @@ pub(super) fn has_hole(
     Ok(false)
 }
 
-/// Whether the region is a valid batch except for one bit. That bit must not be in its last `zero_tail` bytes: the lost last sector of
-/// a file may have held only a few bytes, with a single bit set.
+/// Whether the bytes in `region` would be a valid batch if a single bit were flipped. A bit in the last `zero_tail` bytes does not count,
+/// because a lost write of the file's short last sector could also differ by just one bit.
 fn is_one_bit_off(
     file: &Arc<dyn DiskFile>,
     region: Range<u64>,
@@ -95,7 +95,8 @@ fn is_one_bit_off(
     }))
 }
 
-/// The position of the first valid batch from `start` on whose offsets can follow `expected`.
+/// Searches the file from byte `start` for a valid batch whose base offset is plausible, given that the log should continue at offset
+/// `expected`. Returns the position of the first one.
 pub(super) fn next_valid(
     file: &Arc<dyn DiskFile>,
     start: u64,

@@ -38,7 +38,7 @@ pub(crate) struct Bounds {
 /// A batch that failed verification.
 pub(crate) struct Fault {
     pub(crate) position: u64,
-    /// The offset after the previous batch.
+    /// The offset at which the damage begins: the offset after the last valid batch.
     pub(crate) offset: Offset,
     pub(crate) cause: String,
     /// The file position from which to search for the next valid batch after this corruption.
@@ -68,7 +68,7 @@ impl Verifier {
         self.scan.position()
     }
 
-    /// Verifies the next batch; its CRC only `with_crc`. `None` at the end of the segment.
+    /// Verifies the next batch, including its CRC if `with_crc` is set. Returns `None` at the end of the segment.
     pub(crate) fn next(&mut self, with_crc: bool) -> io::Result<Option<Result<Located, Fault>>> {
         for damage in &self.known {
             if damage.bytes.start == self.scan.position() {
@@ -117,8 +117,8 @@ impl Verifier {
             && let Some(next) = self.scan.peek()?
             && next.header.base_offset < header.next_offset()
         {
-            // Two batches overlap, so either this base offset is too high or the next is too low. Trust the next batch only if this one
-            // fits exactly into the offsets before it.
+            // Two batches overlap, so this base offset is too high or the next is too low. Treat both batches as damaged, unless this one
+            // would exactly fill the offset gap before the next; then only this one is damaged.
             let fits = expected + i64::from(header.last_offset_delta) + 1 == next.header.base_offset;
             let cause = format!("base offset {base} overlaps the next batch at {}", next.header.base_offset);
             return Ok(Some((cause, if fits { batch.end() } else { next.end() })));

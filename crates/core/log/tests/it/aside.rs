@@ -93,7 +93,8 @@ fn a_gap_in_an_uncompacted_log_is_a_loss_and_later_segments_are_set_aside() {
     }
 }
 
-/// Recovers a log that ends in a torn batch. Also returns the set-aside file and the torn bytes.
+/// Recovers a log whose last batch is partially written. Returns the log, the file in which recovery saved the truncated data, and the
+/// bytes of the partial batch.
 fn torn(disk: &MemDisk) -> (Log, SetAside, Vec<u8>) {
     drop(filled(disk, LogConfig::default(), 5));
     disk.sync_dir("").unwrap();
@@ -114,7 +115,7 @@ fn a_torn_tail_is_set_aside_without_trailing_zeros() {
     let (log, kept, tail) = torn(&disk);
     assert_eq!((log.log_end_offset(), kept.offset), (Offset(8), Offset(8)));
     assert_eq!(whole(&disk, &kept.file), tail);
-    // Both the truncation and the set-aside file are durable.
+    // Check that both the truncation and the file that preserves the truncated bytes survive a power loss.
     drop(log);
     for seed in 0..20 {
         let dark = disk.fork();

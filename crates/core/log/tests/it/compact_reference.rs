@@ -1,5 +1,5 @@
-//! The same log compacted by Apache Kafka's own cleaner and by this one, round after round, in
-//! `conformance/oracles/log/Compact.java`; see `conformance/oracles/log/README.md`.
+//! Compacts the same log for several rounds with both Headwater's cleaner and Apache Kafka's (`conformance/oracles/log/Compact.java`),
+//! and compares the results; see `conformance/oracles/log/README.md`.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -207,7 +207,7 @@ fn describe(batch: &BatchView<'_>, text: &mut String) {
     }
 }
 
-/// The transaction indexes that are not empty, as they are on disk.
+/// Reads the name and bytes of each non-empty transaction index file of a test partition.
 fn aborted(root: &Path, side: &str, case: &Case) -> Vec<(String, Vec<u8>)> {
     let dir = root.join(format!("{side}-{}", case.seed)).join("t-0");
     let entries = StdDisk(dir.clone()).list("").unwrap().into_iter().map(|entry| entry.name);

@@ -205,7 +205,8 @@ fn nothing_is_replaced_that_has_changed_or_is_not_durable() {
     assert!(!files(&disk).iter().any(|name| name.contains(".cleaned") || name.contains(".swap")));
 }
 
-/// A log from which a compaction at time 10_000 drops every kind of record, and the checkpoint of the previous compaction.
+/// Builds a log that contains every kind of record that a compaction at time 10_000 removes. Returns it with the previous compaction's
+/// checkpoint offset.
 pub fn prepared(disk: &MemDisk) -> (Log, Offset) {
     let mut log = create(disk, config());
     disk.sync_dir("").unwrap();

@@ -163,7 +163,7 @@ fn d9_a_lost_last_sector_with_a_single_set_bit_is_a_hole() {
         batch.append(NOW, None, Some(&vec![1; value_len]), &[]);
         batch.build()
     };
-    // The second sector has the last byte of the value, and the header count.
+    // Size the batch so that only two bytes are in the second disk sector: the value's last byte and the record's header count.
     let batch = (400..512).map(batch_of).find(|batch| batch.len() == 514).unwrap();
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());
@@ -273,8 +273,8 @@ fn fail_a_sync(disk: &MemDisk) {
     disk.inject(Fault { kind, path: ".log".to_owned(), after: 0, times: 1, error });
 }
 
-/// Sealing truncates a segment's preallocated space. After a failed sync the truncation may exist only in memory, and no later recovery
-/// checks the segment again.
+/// Tests that a rolled segment's preallocated space is truncated again after a failed sync. The first truncation may exist only in
+/// memory, and no later recovery checks the segment again.
 #[test]
 fn d4_a_length_that_a_failed_sync_left_in_memory_is_set_again() {
     let disk = MemDisk::new();

@@ -33,7 +33,7 @@ fn filled(disk: &MemDisk) -> Log {
     log
 }
 
-/// The batches of the log and of the files that were set aside, in offset order, each once.
+/// Collects the valid batches from the log and from the files that preserve data removed from it, in offset order and without duplicates.
 fn everywhere(disk: &MemDisk, log: &Log) -> Vec<u8> {
     let aside = log.set_aside().iter().map(|aside| read_whole(disk, &aside.file, u64::MAX).unwrap().unwrap());
     let files: Vec<Vec<u8>> = aside.chain([read_all(log)]).collect();

@@ -134,7 +134,7 @@ fn e5_new_logs_that_hold_every_handle_give_them_back() {
     let (mut logs, open, _) = logs(8, 5, &LogConfig::default());
     let taken: Vec<bool> = logs.iter_mut().map(append).collect();
     assert_eq!(taken.iter().filter(|taken| **taken).count(), 5, "the others have no handle");
-    // The index files do not exist yet, and no descriptor is left to create one.
+    // Closing idle logs must succeed although their index files do not exist yet and no file descriptor is free to create them.
     for log in &logs {
         log.close_idle().unwrap();
     }

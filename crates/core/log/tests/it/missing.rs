@@ -198,7 +198,8 @@ fn a_changed_transaction_index_is_rebuilt() {
     }
 }
 
-/// The base offsets of the data batches that a `read_committed` consumer of the only replica gets, and its final position.
+/// Reads the log as a `read_committed` consumer of an unreplicated partition would. Returns the base offsets of the data batches that it
+/// receives, and its final position.
 fn read_committed(log: &Log) -> (Vec<Offset>, Offset) {
     let mut delivered = Vec::new();
     let mut position = Offset(0);

@@ -34,7 +34,8 @@ fn disk(magic: i8) -> (MemDisk, Vec<u8>) {
     (disk, segment)
 }
 
-/// Offset, timestamp, key and value of all records, as the file that Apache Kafka wrote has them.
+/// Formats the offset, timestamp, key and value of each record as a line, in the format of the expected-output file that Apache Kafka
+/// generated.
 fn lines(log: &Log) -> Vec<String> {
     let text = |bytes: Option<&[u8]>| {
         bytes.map_or("null".into(), |it| format!("\"{}\"", String::from_utf8_lossy(it)))

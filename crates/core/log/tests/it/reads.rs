@@ -240,7 +240,8 @@ fn missing_transaction_indexes_are_rebuilt_from_a_read_only_view() {
     assert_eq!(log.aborted_transactions(Offset(0), log.log_end_offset()).unwrap().len(), all.len() + 1);
 }
 
-/// Guards against index entries with too high a last stable offset, which make readers stop searching for aborts too early.
+/// A follower that appends many batches at once must not write too high a last stable offset to its transaction index. Readers would then
+/// stop searching for aborted transactions too early.
 #[test]
 fn a_follower_that_copies_all_at_once_knows_each_aborted_transaction() {
     let mut leader = create(&MemDisk::new(), LogConfig::default());

@@ -16,7 +16,7 @@ use crate::support::{NOW, Rng, marker};
 
 pub const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
 
-/// Apache Kafka's jars; a failure when they are required and absent.
+/// Finds the directory with Apache Kafka's jars. If they are missing, returns `None`, or fails the test if they are required.
 pub fn jars() -> Option<PathBuf> {
     jars_of("4.4.0")
 }

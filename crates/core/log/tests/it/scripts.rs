@@ -128,7 +128,7 @@ impl Stage {
         }
     }
 
-    /// `append RECORDS [len=BYTES] [at=MS] [now=MS] [producer=ID/EPOCH/SEQUENCE]`
+    /// Runs the test script command that appends a batch: `append RECORDS [len=BYTES] [at=MS] [now=MS] [producer=ID/EPOCH/SEQUENCE]`.
     fn append(&mut self, words: &[&str]) -> Vec<String> {
         let producer = value(words, "producer").map(|text| {
             let parts: Vec<i64> = text.split('/').map(|part| part.parse().expect("a number")).collect();
@@ -224,8 +224,8 @@ impl Stage {
     fn replay_law(mut self) {
         let Some(log) = self.log.take() else { return };
         if log.log_start_offset() > Offset::ZERO {
-            // Skip the replay check: a log start offset inside a segment is stored only in the log directory's checkpoint, not in the
-            // `.log` files.
+            // Skip the check that the log's state can be rebuilt from its `.log` files alone: a log start offset inside a segment is
+            // stored only in the log directory's checkpoint.
             return;
         }
         let expected = Stage::follows(&log);

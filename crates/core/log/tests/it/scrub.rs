@@ -1,4 +1,5 @@
-//! Damage in closed segments: verified reads never return or skip it, an inspection finds its extent, and a repair removes it.
+//! Tests of corruption in closed segments: verified reads must never return or skip corrupt data, an inspection must find its extent, and
+//! a repair must remove it.
 
 use std::ops::Range;
 
@@ -37,7 +38,7 @@ fn usual() -> Vec<Vec<u8>> {
     (0..24).map(|index| batch(index * 3, 20)).collect()
 }
 
-/// Reads as a partition does: new damage is inspected once, and the read is repeated.
+/// Reads from the log the way a partition does: if the read finds new corruption, inspects the segment and retries once.
 fn fetch(log: &mut Log, from: i64, max_bytes: u64, mode: ReadMode) -> Result<Vec<u8>, Damage> {
     for _ in 0..2 {
         let plan = log.plan_read(Offset(from), log.log_end_offset()).unwrap().unwrap();

@@ -124,7 +124,8 @@ fn r6_five_batches_survive_every_kind_of_restart() {
     append(&mut log, records(1).of(2, 0, 20));
 }
 
-/// With one batch per segment, a snapshot has only the last batch, and the four before it are in four different segments.
+/// Duplicate detection needs a producer's last five batches. The producer snapshot has only the last one, and with one batch per segment
+/// the other four must be read from four different segments.
 #[test]
 fn r6_five_batches_in_five_segments_survive_a_restart() {
     let disk = MemDisk::new();

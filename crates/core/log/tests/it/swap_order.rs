@@ -1,4 +1,5 @@
-//! D16: the order of file operations when compacted segments replace old ones, and when startup resumes a replacement.
+//! Tests the order of file operations when compacted segments replace old ones, and when startup resumes an interrupted replacement (test
+//! case D16).
 //!
 //! A disk records its operations in a journal, which is checked against ordering rules. Each rule names the crash outcome that it
 //! prevents. The rules themselves are tested with journals in which one step is moved or omitted.
@@ -176,7 +177,8 @@ impl Watch {
         }
     }
 
-    /// Returns the first rule violation and its position in the journal.
+    /// Checks a journal of disk operations against the ordering rules that make a segment swap crash-safe. The error describes the first
+    /// violation and its position.
     fn watch(&mut self, journal: &[Event]) -> Result<(), String> {
         for (at, event) in journal.iter().enumerate() {
             self.step(event).map_err(|why| format!("{at}: {event:?}: {why}"))?;
@@ -221,7 +223,8 @@ impl Watch {
         KINDS.into_iter().map(name).filter(|name| self.names.contains(name)).collect()
     }
 
-    /// An unsynced directory entry of the segment at `base` in one of `stages`, if there is one.
+    /// Finds a file of the segment with base offset `base` whose directory entry is not synced yet, and whose name suffix (such as
+    /// `.swap`) matches one of `stages`.
     fn loose_of(&self, base: i64, stages: &[Stage]) -> Option<&String> {
         self.loose.iter().find(|name| {
             parse_file_name(name).is_some_and(|(offset, kind, stage)| {
@@ -321,8 +324,8 @@ impl Watch {
         Ok(())
     }
 
-    /// Checks that the compacted segment has its final, synced file names. Until then, files that the segment swap needs or may replace
-    /// again must not be deleted.
+    /// Checks that the segment swap is complete: the compacted segment's files have their final names, and the renames are synced. Until
+    /// then, files that a resumed swap may need or replace must not be deleted.
     fn is_over(&self, group: &[i64]) -> Result<(), String> {
         if let Some(name) = self.at(group[0], Stage::Swap).first() {
             return Err(format!("{name} has not got its name"));
@@ -399,8 +402,8 @@ fn d16_compacted_segments_are_swapped_in_a_safe_order() {
     );
 }
 
-/// The recorded disk operations that write and swap in one compacted segment. `which` selects it by its `Replaces` event and the event
-/// after that.
+/// Extracts from the recorded disk operations those that write and swap in one compacted segment. The predicate `which` selects the
+/// segment; it receives each `Replaces` event together with the following event.
 fn one_group(journal: &[Event], which: impl Fn(&[Event]) -> bool) -> Vec<Event> {
     let begins = |pair: &[Event]| matches!(&pair[0], Replaces(_)) && which(pair);
     let at = journal.windows(2).position(begins).expect("such a group");
@@ -439,7 +442,8 @@ fn without(journal: &[Event], at: usize) -> Vec<Event> {
     planted
 }
 
-/// The journal with all later events that match `which` moved ahead of position `before`.
+/// Returns a reordered copy of the recorded disk operations: those at or after index `before` that match `which` are moved up to that
+/// index.
 fn moved(journal: &[Event], which: impl Fn(&Event) -> bool, before: usize) -> Vec<Event> {
     let (early, late): (Vec<Event>, Vec<Event>) =
         journal[before..].iter().cloned().partition(|event| which(event));
@@ -522,7 +526,8 @@ fn ends(disk: &MemDisk) -> BTreeMap<i64, i64> {
     ends
 }
 
-/// After a crash at any point of a swap, startup obeys the ordering rules too, whatever was left unsynced.
+/// After a crash at any point while compacted segments are swapped in, startup must also perform its file operations in a crash-safe
+/// order, regardless of which changes were unsynced.
 #[test]
 fn d16_startup_resumes_a_swap_in_a_safe_order() {
     let mut went_on = 0;
@@ -557,7 +562,8 @@ fn d16_startup_resumes_a_swap_in_a_safe_order() {
     assert!(went_on > 10, "{went_on} starts had a replacement to finish");
 }
 
-/// A kill during a segment swap, then a power loss during the startup that resumes it.
+/// Tests that every key keeps its latest value after two crashes: a kill while compaction swaps segments, then a power loss during the
+/// startup that resumes the swap.
 #[test]
 fn d16_two_crashes_leave_the_same_table() {
     let mut swaps = 0;

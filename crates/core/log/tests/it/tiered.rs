@@ -40,7 +40,7 @@ fn filled(disk: &MemDisk) -> Log {
     synced(disk, SyncKind::Checkpoint)
 }
 
-/// A log whose offsets below 20 are only in remote storage.
+/// Creates a tiered test log whose offsets below 20 are only in remote storage.
 fn with_remote_prefix(disk: &MemDisk) -> Log {
     let mut log = filled(disk);
     log.delete_copied_segments(Offset(29), NOW).unwrap().run(disk).unwrap();

@@ -368,7 +368,7 @@ fn synced(disk: &MemDisk, log: &mut headwater_log::Log) {
     log.mark_durable(&plan);
 }
 
-/// Length of the file and bytes of the batches in the only segment.
+/// Returns the file length of the log's only segment, and the total size of the batches in it.
 fn lengths(disk: &MemDisk, log: &headwater_log::Log) -> (u64, u64) {
     let file = disk.open("t-0/00000000000000000000.log", headwater_log::OpenMode::Existing).unwrap();
     (file.len().unwrap(), log.size_bytes().unwrap())

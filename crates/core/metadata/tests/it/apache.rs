@@ -1,5 +1,5 @@
-//! A `__cluster_metadata` log and its snapshots, written by Apache Kafka 4.3.1 (`conformance/oracles/metadata/run`): every
-//! record type that its clients can bring about, a clean restart and one after a kill.
+//! Tests with a `__cluster_metadata` log and snapshots written by Apache Kafka 4.3.1 (`conformance/oracles/metadata/run`). They cover
+//! every record type that client requests can produce, a clean restart, and a restart after a kill.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -75,7 +75,7 @@ fn replayed(records: &[MetadataRecord]) -> Image {
     delta.apply(Provenance::default()).0
 }
 
-/// The image of the log up to and including an offset; `None` for all of it.
+/// Builds the metadata image by replaying the log up to and including offset `last`, or the whole log if that is `None`.
 fn loaded(last: Option<Offset>) -> Image {
     let mut loader = Loader::new(Image::default());
     for (batch, records) in read(&folder().join("00000000000000000000.log")) {
@@ -97,7 +97,7 @@ fn nothing_in_the_log_is_unknown() {
     for file in &files {
         for (record, bytes) in read(file).into_iter().flat_map(|(_, records)| records) {
             kinds.insert(record.name());
-            // Encoding the record in the version that we choose must give Kafka's bytes.
+            // Re-encode the record in the version that Headwater would write. The result must equal the bytes that Kafka wrote.
             let mut writer = Writer::new();
             let version = MetadataVersion::DEFAULT.record_version(&record);
             record.encode_value(&mut writer, version).expect("can be encoded");
@@ -137,7 +137,7 @@ fn snapshots_match_the_log() {
     }
 }
 
-/// The record with its inner lists in a fixed order.
+/// Returns a copy of a metadata record with its lists sorted, for comparison.
 fn sorted(record: &MetadataRecord) -> MetadataRecord {
     let mut record = record.clone();
     match &mut record {

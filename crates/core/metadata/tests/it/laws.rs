@@ -140,7 +140,7 @@ fn transactions_are_published_whole_or_not_at_all() {
     assert_eq!(loaded.changes.created_topics.len(), 2);
     assert_eq!(loaded.image.provenance.offset, Offset(4));
 
-    // An aborted transaction only advances the offset.
+    // An aborted metadata transaction changes nothing in the image except its offset.
     loader.load(batch(5, 3), &[begin.clone(), topic("d", 4), abort.clone()]).expect("valid");
     let loaded = loader.publish().expect("something to publish");
     assert_eq!(names(&loaded.image), ["a", "b", "c"]);

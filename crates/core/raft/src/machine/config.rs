@@ -8,9 +8,9 @@ use crate::voters::VoterNode;
 /// The node's identity and quorum settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// This replica: its key, where its controller listens, which levels of `kraft.version` it supports.
+    /// The local replica's node id and directory id, its controller endpoints, and the `kraft.version` levels that it supports.
     pub local: VoterNode,
-    /// Whether the node has the controller's role. Only then can it vote.
+    /// Whether `process.roles` includes `controller`. Only then can the node vote.
     pub is_controller: bool,
     /// `cluster.id`.
     pub cluster_id: String,

@@ -24,8 +24,9 @@ pub(super) struct Ballot {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Whether this replica may be a candidate: it is a voter, or its removal is not known to be committed. If only this replica has
-    /// the removal record, the others need its vote but cannot get it, because their logs are shorter.
+    /// Whether this replica may run for leader: it is a voter, or its removal from the voter set is not known to be committed. The second
+    /// case prevents a deadlock: if only this replica has the removal record, the others need its vote, but it rejects them because their
+    /// logs are shorter.
     pub(super) fn may_be_candidate(&self) -> bool {
         let changed_at = self.history.changed_at();
         let is_leaving = || {
@@ -147,7 +148,8 @@ impl<L: RaftLog> Raft<L> {
         match self.election.leader_id {
             Some(leader) => {
                 self.follow(leader, Vec::new());
-                // Schedule the next election with half the usual timeout, because a live leader responds to the first fetch immediately.
+                // Start the next election after half the usual timeout: if the known leader is alive, it responds to the first Fetch
+                // immediately.
                 self.schedule_election_within(self.election_timeout_ms() / 2);
             }
             None => {

@@ -105,7 +105,7 @@ impl<L: RaftLog> Raft<L> {
     fn take_turn(&mut self, said: &PartitionData) {
         let State::Follower(follower) = &mut self.state else { return };
         follower.is_leader_alive = false;
-        // Drop in-flight requests, because a late response would mark the leader as alive again.
+        // Drop in-flight requests, because a late response from the leader that has resigned would mark it as alive again.
         self.requests.clear();
         self.fetcher.pause_until(self.now.monotonic_ms + TURN_MS);
         let candidates = said.preferred_candidates.iter().map(|it| it.candidate_id);

@@ -33,7 +33,7 @@ pub struct RequestId(pub(super) u64);
 /// Why a request has no response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoResponse {
-    /// No new connection could be made: the process is probably gone.
+    /// No new connection to the peer could be made, so its process has probably exited.
     Refused,
     /// The request timed out, or the connection failed.
     Lost,
@@ -74,7 +74,8 @@ pub enum Event {
 /// execute them in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
-    /// Replace `quorum-state` durably and report [`Event::ElectionStatePersisted`], before anything else.
+    /// The caller must durably write this state to the `quorum-state` file and report [`Event::ElectionStatePersisted`] before it does
+    /// anything else.
     PersistElectionState(ElectionState),
     /// Flush the log up to its current end, and report [`Event::Synced`]. Other events continue meanwhile.
     Sync,
@@ -97,7 +98,7 @@ pub enum Action {
     AnswerWithRecords {
         /// Identifies the incoming Raft request that this response belongs to.
         ticket: Ticket,
-        /// The response without its records.
+        /// The Fetch response to send, to which the records have not been added yet.
         response: FetchResponse,
         /// The first offset to read.
         from: Offset,
@@ -119,7 +120,7 @@ pub enum Action {
     /// [`Event::SnapshotInstalled`] before any other event.
     StoreSnapshot {
         id: SnapshotId,
-        /// The position in the file; 0 restarts the file.
+        /// The byte position in the snapshot file at which to write; 0 starts the file over.
         position: u64,
         bytes: Vec<u8>,
         /// Whether this chunk completes the file.

@@ -20,7 +20,7 @@ use crate::voters::ReplicaKey;
 
 /// The maximum number of Fetch requests that the Raft leader holds while waiting for new records. Further ones get an immediate response.
 const MOST_PARKED: usize = 10_000;
-/// Caps the request's `MaxWaitMs`.
+/// The upper limit applied to the `MaxWaitMs` of a Fetch request.
 const LONGEST_WAIT_MS: i32 = 30_000;
 /// Caps the request's `MaxBytes`. The first batch is returned even if it is larger.
 pub(super) const MOST_BYTES: u64 = 8 << 20;
@@ -152,7 +152,8 @@ impl<L: RaftLog> Raft<L> {
         );
     }
 
-    /// The high watermark for responses. A new leader sends −1, because its value may be lower than its followers'.
+    /// Returns the high watermark to send in Fetch responses. A new leader sends −1, because its own high watermark may still be lower
+    /// than its followers'.
     fn advertised_high_watermark(&self) -> i64 {
         if self.is_established_leader() { self.high_watermark.0 } else { -1 }
     }

@@ -20,7 +20,7 @@ pub(super) enum FetchPosition {
 pub(super) struct LeaderLog<'a> {
     pub start: Offset,
     pub end: LogEnd,
-    /// The checkpoints on disk, ascending.
+    /// The ids of the Raft snapshots on disk, in ascending order.
     pub snapshots: &'a [SnapshotId],
     /// Looks up the largest leader epoch up to the given one, and its end offset; see [`crate::RaftLog::end_of_epoch`].
     pub end_of_epoch: &'a dyn Fn(LeaderEpoch) -> Option<LogEnd>,

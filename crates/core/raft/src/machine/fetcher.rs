@@ -25,8 +25,8 @@ use crate::snapshot::SnapshotId;
 
 /// The longest time that the leader may hold a fetch (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
 const MAX_WAIT_MS: i64 = 500;
-/// The fetch back-off grows by one `controller.quorum.retry.backoff.ms` after every this many failures, up to this many times that
-/// setting.
+/// Controls the back-off after failed fetches, which is `controller.quorum.retry.backoff.ms` multiplied by `min(1 + failures /
+/// PAUSE_STEPS, PAUSE_STEPS)`.
 const PAUSE_STEPS: i64 = 10;
 
 #[derive(Debug, Default)]

@@ -13,7 +13,8 @@ impl<L: RaftLog> Raft<L> {
         self.config.planted != PlantedBug::Nothing
     }
 
-    /// Compares the state after an event with the persisted election state and the high watermark before it.
+    /// Asserts the Raft invariants after an event, for example that the epoch is not below the persisted one and that the high watermark
+    /// has not decreased.
     pub(super) fn assert_invariants(&self, old_high_watermark: Offset) {
         if self.has_planted_bug() {
             return;

@@ -1,4 +1,5 @@
-//! The leader: it begins its epoch, appends, advances the high watermark, and resigns without fetches from a majority (`LeaderState`).
+//! The Raft leader role (`LeaderState`): it starts its epoch, appends records and advances the high watermark. It resigns if a majority
+//! of voters stops fetching.
 
 use std::collections::BTreeSet;
 
@@ -180,8 +181,8 @@ impl<L: RaftLog> Raft<L> {
             .unwrap_or(NEVER)
     }
 
-    /// Commits the offset that a majority has on disk, once it is in this epoch: until then a record of an earlier epoch can be
-    /// overwritten even if a majority has it. The leader need not be part of the majority.
+    /// Advances the high watermark to the offset that a majority of voters has on disk; the leader need not be among them. That offset
+    /// must be in the current leader epoch, because until then even a majority's records from earlier epochs can be overwritten.
     fn advance_high_watermark(&mut self) {
         let Some(leader) = self.leader() else { return };
         let on_disk = |voter: &VoterNode| match voter.key.names(self.config.local.key) {

@@ -108,8 +108,8 @@ pub struct Raft<L> {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Advances the Raft state machine by one event. Before passing the next event, the caller must perform all I/O that
-    /// [`Raft::next_action`] returns, unless that I/O itself requires an event.
+    /// Advances the Raft state machine by one event. The caller must then perform all I/O that [`Raft::next_action`] returns before
+    /// passing another event, except for the events that this I/O itself requires.
     pub fn step(&mut self, now: Now, event: Event) {
         self.now = now;
         let first_action = self.actions.len();

@@ -84,8 +84,8 @@ impl Replicas {
     ) -> Option<&mut ReplicaState> {
         if !self.0.contains_key(&key) {
             let votes = voters.contains(key);
-            // Drop expired observers, and any state of the same voter under another directory id. A static voter matches every directory
-            // id, so only the one now fetching may count.
+            // Before tracking a new replica, drop expired observers and any entry for the same voter with another directory id. A static
+            // voter matches every directory id, so it would otherwise be counted twice.
             self.0.retain(|known, state| match voters.contains(*known) {
                 true => !votes || known.node_id != key.node_id,
                 false => now_ms - state.heard_at_ms < SESSION_MS,

@@ -83,7 +83,7 @@ impl<L: RaftLog> Raft<L> {
         self.is_superseded
     }
 
-    /// Where the leader of this epoch is reached.
+    /// The address of the current epoch's leader, if it is known.
     #[must_use]
     pub fn leader_address(&self) -> Option<HostPort> {
         Endpoint::address_on(&self.leader_endpoints, &self.config.listener)
@@ -143,15 +143,16 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Applies the leader information of a response. True if the role changed, which makes the rest of the response obsolete.
+    /// Applies the leader id and epoch reported in a response. Returns true if this replica's role changed, which makes the rest of the
+    /// response obsolete.
     pub(super) fn learn(&mut self, told: &LeaderInfo<'_>) -> bool {
         if self.may_be_candidate() && recovery::lies_between(self.election.epoch, LeaderEpoch(told.epoch)) {
             self.is_superseded = true;
             return false;
         }
         let leader = Some(NodeId(told.leader_id)).filter(|id| id.0 >= 0 && *id != self.local_id());
-        // An observer moves to a later epoch only if that epoch has a leader: it may never get one, and the observer could then no longer
-        // fetch.
+        // An observer advances to a later epoch only if that epoch has a known leader. Otherwise it could be stuck, unable to fetch, in
+        // an epoch that never elects one.
         let is_later = told.epoch > self.election.epoch.0 && (leader.is_some() || self.may_be_candidate());
         if is_later {
             self.enter_epoch(LeaderEpoch(told.epoch));
@@ -169,7 +170,8 @@ impl<L: RaftLog> Raft<L> {
         is_new
     }
 
-    /// The leader information for a response on `listener`. A leader without endpoints is omitted, because Kafka cannot follow it.
+    /// Returns the leader id, epoch and address to include in a response on `listener`. The leader is omitted if its endpoints are
+    /// unknown, because an Apache Kafka replica could not connect to it.
     pub(super) fn tell(&self, listener: &str) -> LeaderInfo<'_> {
         let leader = self.election.leader_id.filter(|_| !self.leader_endpoints.is_empty());
         let endpoint = self.leader_endpoints.iter().find(|endpoint| endpoint.name == listener);
@@ -225,7 +227,8 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Whether a request is meant for this replica, and not for one that had its address or its id before.
+    /// Fails with INVALID_VOTER_KEY if a request is addressed to another replica, such as one that previously had this address or node
+    /// id.
     pub(super) fn check_receiver(&self, node_id: i32, directory_id: Uuid) -> Result<(), ErrorCode> {
         let is_meant =
             node_id < 0 || ReplicaKey::new(NodeId(node_id), directory_id).names(self.config.local.key);

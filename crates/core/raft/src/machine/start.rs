@@ -20,7 +20,7 @@ pub enum StartError {
          controller.quorum.voters"
     )]
     NoVoters,
-    /// This replica is not a voter, and no other node is.
+    /// This replica is not among the quorum's voters, and no other node is a voter either.
     #[error(
         "replica {local} is not among the voters of the metadata quorum ({})",
         .voters.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")

@@ -8,9 +8,9 @@ use crate::log::RaftLog;
 use crate::voters::KRaftVersion;
 
 impl<L: RaftLog> Raft<L> {
-    /// Raises `kraft.version` if it is lower. The voters record needs directory ids, listeners and supported levels, which a static
-    /// voter set lacks, so every voter must have reported them to this leader. The caller must then execute the pending actions, as
-    /// after `step`.
+    /// Upgrades `kraft.version` to the requested level, if the current one is lower. Every voter must first have reported its directory
+    /// id, listeners and supported levels to this leader, because the voters record needs them and a static voter set lacks them. The
+    /// caller must then execute the pending actions, as after `step`.
     ///
     /// # Errors
     /// If this node is not an established leader, a voter's support is unconfirmed, or the append fails. Nothing was appended.

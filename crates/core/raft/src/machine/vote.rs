@@ -61,7 +61,7 @@ impl<L: RaftLog> Raft<L> {
                 // next.
                 self.timeout_at_ms = self.timeout_at_ms.max(self.now.monotonic_ms + 2 * TURN_MS);
             }
-            // The sender has no leader and this replica's log is more recent, so start an election soon.
+            // The replica that requested the pre-vote has no leader, and this replica's log is more recent, so start an election soon.
             State::Unattached | State::Follower(_) => self.schedule_election_within(TURN_MS),
             _ => {}
         }

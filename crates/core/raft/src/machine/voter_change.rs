@@ -13,7 +13,7 @@ use crate::history::Membership;
 use crate::log::RaftLog;
 use crate::voters::{KRaftVersion, ReplicaKey, VoterNode, VoterSet};
 
-/// The request that waits for a voter change.
+/// The AddRaftVoter or RemoveRaftVoter request that is waiting for a voter change to complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum VoterChangeRequest {
     Add(Ticket),

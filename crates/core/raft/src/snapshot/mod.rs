@@ -43,7 +43,7 @@ impl SnapshotId {
         format!("{self}{SUFFIX}")
     }
 
-    /// Name of the file while it is written.
+    /// Returns the temporary name that the snapshot file has while it is being written.
     #[must_use]
     pub fn partial_file_name(self) -> String {
         format!("{self}{PARTIAL_SUFFIX}")

@@ -78,7 +78,7 @@ impl From<ControlError> for SnapshotErrorKind {
     }
 }
 
-/// Reads a checkpoint batch by batch.
+/// Reads a metadata snapshot file batch by batch.
 #[derive(Clone, Debug)]
 pub struct SnapshotReader<'a> {
     batches: Batches<'a>,
@@ -108,7 +108,7 @@ impl<'a> SnapshotReader<'a> {
         &self.header
     }
 
-    /// The values of the next batch's records; `None` once the footer was read and nothing follows it.
+    /// Reads the snapshot's next batch and returns its record values; `None` once the footer has been read and nothing follows it.
     ///
     /// # Errors
     /// If the file is corrupt or incomplete. The caller must then discard all records returned earlier.

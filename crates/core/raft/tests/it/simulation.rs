@@ -81,7 +81,7 @@ fn disturb(world: &mut World, replaces_disk: bool) {
         20 if world.random.one_in(4) => world.nodes[victim].log_mut().is_full ^= true,
         _ => {}
     }
-    // Also propose to a deposed leader that has not noticed yet.
+    // Propose a record on each of the two nodes that considers itself the leader, even if it has already been replaced.
     for id in [leader, other] {
         if world.nodes[id].raft.as_ref().is_some_and(|raft| raft.is_established_leader()) {
             world.propose(id);

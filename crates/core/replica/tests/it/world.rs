@@ -63,7 +63,7 @@ impl Node {
         Offset(self.log.len() as i64)
     }
 
-    /// The largest epoch up to `epoch` in the log, with its end.
+    /// Returns the log's largest leader epoch that is at most `epoch`, and that epoch's end offset.
     fn end_of_epoch(&self, epoch: LeaderEpoch) -> LogEnd {
         let end = self.log.partition_point(|record| record.0 <= epoch);
         LogEnd {

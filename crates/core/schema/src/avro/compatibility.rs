@@ -45,7 +45,8 @@ impl Place<'_> {
 struct Comparison<'a> {
     reader: &'a AvroSchema,
     writer: &'a AvroSchema,
-    /// The incompatibilities of each compared pair of types. A pair in progress has none, which ends the recursion of recursive types.
+    /// The incompatibilities found for each pair of reader and writer types. A pair that is still being compared counts as compatible,
+    /// which prevents infinite recursion on recursive types.
     compared: BTreeMap<(NodeId, NodeId), Findings>,
     budget: Budget,
 }
@@ -130,7 +131,8 @@ impl<'a> Comparison<'a> {
         Ok(findings)
     }
 
-    /// Charges the comparison's work budget for the memory of an incompatibility.
+    /// Prepares an incompatibility to be stored in the result. Its size counts toward the compatibility check's work limit, which bounds
+    /// memory use.
     fn keep(&mut self, mut finding: Incompatibility) -> Result<Rc<Incompatibility>, Exhausted> {
         self.budget.spend(finding.cost())?;
         if finding.path.is_empty() {
@@ -217,8 +219,8 @@ impl<'a> Comparison<'a> {
         let finding = match matches[..] {
             [written] => return self.compare_below("type", field.node, written.node, place),
             [] if field.default.is_some() => return Ok(Findings::new()),
-            // Report TYPE_MISMATCH instead of a missing default, as Apache Avro does: if the writer lacks a field whose enum type has a
-            // default, it compares that enum with the writer's record.
+            // The writer schema lacks this field, and only the field's enum type has a default. Report TYPE_MISMATCH instead of a missing
+            // default, because in this case Apache Avro compares the enum with the writer's record.
             [] if is_enum_with_default => {
                 let mismatch = self.compare_below("type", field.node, writer_id, place)?;
                 let path = mismatch.first().map_or_else(String::new, |it| it.path.clone());
@@ -264,7 +266,7 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// Whether the reader's primitive type is the writer's, or one that Avro promotes it to.
+/// Whether Avro can read the primitive type `writer` as `reader`, because they are equal or type promotion allows it.
 pub(super) fn reads(reader: Primitive, writer: Primitive) -> bool {
     use Primitive::{Bytes, Double, Float, Int, Long, String};
     reader == writer

@@ -34,8 +34,8 @@ pub(crate) struct AvroSchema {
     /// The top-level types of the referenced schemas. The schema text that the registry stores has only their names, not their
     /// definitions.
     referenced: BTreeSet<NodeId>,
-    /// A record in the null namespace that is used inside its own definition from another namespace. Avro 1.12 cannot
-    /// resolve that name, but older versions could.
+    /// A recursive record type that Avro 1.12 cannot resolve, although older versions could: it is in the null namespace, and a nested
+    /// type in another namespace refers to it.
     unresolvable: Option<NodeId>,
 }
 

@@ -43,7 +43,7 @@ struct Parser {
     /// The stack of Avro record types whose first definition is still being parsed.
     open: Vec<NodeId>,
     unresolvable: Option<NodeId>,
-    /// Second definitions of names, to be compared with the first when that is complete.
+    /// Repeated definitions of named Avro types. Each is compared with the type's first definition after that has been fully parsed.
     redefinitions: Vec<(NodeId, Node)>,
     name_bytes: Budget,
 }

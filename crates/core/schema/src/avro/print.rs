@@ -14,7 +14,7 @@ use crate::value::{Object, Value};
 pub(crate) enum Form {
     /// The schema text that the registry stores.
     Stored,
-    /// The stored form with sorted attributes and aliases, and defaults converted to the type of their field.
+    /// The schema text as the registry stores it, but with attributes and aliases sorted, and each default converted to its field's type.
     Normalized,
     /// The schema as the registry stores it, but with the definitions of referenced types inlined.
     Resolved,
@@ -132,7 +132,8 @@ impl<'a> Printer<'a> {
         Ok(Value::Object(members.into_iter().collect()))
     }
 
-    /// Prints a type's extra attributes. The normalized form has those in `first`, then the others by name.
+    /// Adds an Avro type's extra attributes to its JSON `members`. In the normalized form they are sorted by name, with those listed in
+    /// `first` before the others.
     fn properties(&self, properties: &'a Object, first: &[&str], members: &mut Members<'a>) {
         let start = members.len();
         members.extend(properties.iter().map(|(name, value)| (name, value.clone())));

@@ -3,7 +3,7 @@
 use super::{AvroSchema, Node, NodeId, Primitive, Shape};
 use crate::value::Value;
 
-/// One type of an Avro schema. A record may contain itself.
+/// A view of one type within an Avro schema. Record types can be recursive.
 #[derive(Clone, Copy)]
 pub struct AvroType<'a> {
     schema: &'a AvroSchema,

@@ -6,7 +6,8 @@ use super::{DecodeError, Strictness, from_zigzag, read_varint, take, to_zigzag, 
 use crate::limits::{Budget, Exhausted, MAX_DEPTH, RECORD_BASE_VALUES, RECORD_VALUES_PER_BYTE};
 use crate::record::{above_limit, stop};
 
-/// The limit on decoded values per record byte in lenient mode. It is lower, because lenient callers keep the values in memory.
+/// The maximum number of decoded values per byte of a record in lenient mode. It is lower than in strict mode, because callers that use
+/// lenient mode keep the values in memory.
 const LENIENT_VALUES_PER_BYTE: usize = 4;
 const LENIENT_BASE_VALUES: usize = 1 << 20;
 

@@ -11,8 +11,8 @@ use crate::record::stop;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Strictness {
     Strict,
-    /// Accepts malformed input that still has a meaning: excess bits of a number, a boolean above 1, a string that is not UTF-8, a
-    /// wrong block size, and an invalid field number. It also allows a short record more values that take no bytes.
+    /// Accepts malformed input that can still be decoded: excess bits in a number, a boolean above 1, a string that is not UTF-8, a wrong
+    /// block size, and an invalid field number. It also raises the limit on how many zero-length values a short record may contain.
     Lenient,
 }
 

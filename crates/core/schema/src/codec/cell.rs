@@ -11,14 +11,15 @@ use crate::value::decimal::Decimal;
 /// The range of seconds from 1970 in which a number is accepted as a timestamp: about 3 to 300 years. A timestamp in the wrong unit is
 /// off by a factor of at least 1,000.
 const PLAUSIBLE_SECONDS: std::ops::Range<u128> = 100_000_000..10_000_000_000;
-/// The number that spreadsheets have for 1970-01-01.
+/// The serial day number that spreadsheets use for 1970-01-01.
 const SPREADSHEET_EPOCH_DAYS: i128 = 25_569;
 
 /// How points and commas in the numbers of a row are read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DecimalSeparator {
-    /// A decimal point is assumed, as in `1234.5`. `15.000` is rejected for an integer.
+    /// The separator is unknown, so a decimal point is assumed, as in `1234.5`. `15.000` is rejected for an integer field, because it
+    /// could mean 15000.
     #[default]
     AssumedPoint,
     /// Either decimal separator is accepted: `1234.5` or `1234,5`. `2.500` and `2,500` are rejected as ambiguous.
@@ -35,7 +36,8 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     let text = cell.trim();
     let types = field.types;
     if types.intersects(Types::STRING) {
-        // The cell is text unless it is exactly the JSON of another allowed type, so that `007` keeps its zeros.
+        // If the field accepts strings, keep the cell as a string unless it is valid JSON of another type that the field accepts. For
+        // example, `007` is not a JSON number, and so keeps its leading zeros.
         let is_other = |value: &Value| {
             value.as_str().is_none() && *value != Value::Null && types.intersects(Types::of(value))
         };
@@ -169,7 +171,7 @@ impl TimeField {
     }
 }
 
-/// Rewrites `+007.`, `.5` and the like in JSON's grammar.
+/// Converts a number in a form that JSON does not allow, such as `+007.` or `.5`, to a valid JSON number.
 fn json_number(text: &str) -> Value {
     let sign = if text.starts_with('-') { "-" } else { "" };
     let digits = text.trim_start_matches(['+', '-', '0']);

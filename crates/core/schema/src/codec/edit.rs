@@ -7,7 +7,8 @@ use crate::record::{AvroStyle, JsonOptions, RecordError, Stop, stop};
 use crate::value::Value;
 
 impl RecordCodec {
-    /// Appends the record for `text`, which is the JSON of `original` after an edit; after an error `out` is unchanged.
+    /// Serializes `text`, an edited JSON version of the record `original`, and appends the result to `out`. On an error, `out` is
+    /// unchanged.
     ///
     /// Unlike [`Self::from_json`], this keeps what the JSON does not show, such as unknown Protobuf fields. It fails where that
     /// is impossible, and where a record in an Avro union would change its type although `text` does not name the new one.

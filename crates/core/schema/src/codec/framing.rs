@@ -21,7 +21,8 @@ pub const VALUE_ID_HEADER: &str = "__value_schema_id";
 const MAGIC_ID: u8 = 0;
 const MAGIC_GUID: u8 = 1;
 
-/// How a record names its schema. Serializers put an id in front of the record, and a GUID into a header.
+/// Identifies a record's schema: either a numeric id, which serializers put before the payload, or a GUID, which they put in a record
+/// header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum SchemaId {
     Id(i32),

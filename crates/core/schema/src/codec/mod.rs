@@ -76,7 +76,7 @@ impl RecordCodec {
         Self { options, ..self }
     }
 
-    /// The codec of another message of a Protobuf schema. The package may be left out of the name.
+    /// Returns a codec for the message `name` in the same Protobuf schema. The name may omit the package.
     pub fn with_message(&self, name: &str) -> Result<Self, SchemaError> {
         let Model::Protobuf(messages, _) = &self.model else {
             return Err(SchemaError::invalid("Only a Protobuf schema has messages to choose from"));
@@ -105,7 +105,8 @@ impl RecordCodec {
         }
     }
 
-    /// For Protobuf, all messages of the schema and of its references. [`Self::record_name`] is that of this codec.
+    /// For a Protobuf codec, lists all message types of the schema and of its references. [`Self::record_name`] names the one that this
+    /// codec encodes.
     pub fn protobuf_messages(&self) -> Option<Vec<protobuf::ProtobufMessage>> {
         if let Model::Protobuf(messages, _) = &self.model { Some(protobuf::describe(messages)) } else { None }
     }
@@ -115,7 +116,8 @@ impl RecordCodec {
         matches!(&self.model, Model::Protobuf(messages, _) if messages.is_group(message, field_number))
     }
 
-    /// Why keywords of a JSON Schema cannot be applied, such as an unsupported pattern. A record that reaches one is refused.
+    /// Returns a message for each JSON Schema keyword that cannot be enforced, such as a `pattern` with unsupported syntax. A record is
+    /// rejected if validating it needs such a keyword.
     pub fn unusable_keywords(&self) -> Vec<&str> {
         if let Model::Json(validator) = &self.model { validator.unusable_keywords() } else { Vec::new() }
     }
@@ -156,8 +158,8 @@ impl RecordCodec {
             .map_err(|stop| stop.finish(self.kind()))
     }
 
-    /// Appends an Avro record that was written with `writer` as a record of this schema, by Avro's schema resolution;
-    /// after an error `out` is unchanged. A field that the writer lacks gets its default, or else null.
+    /// Converts an Avro record from the schema `writer` to this schema using Avro's schema resolution, and appends it to `out`, which is
+    /// unchanged on error. A field that the writer schema lacks gets its default, or else null.
     pub fn resolve(&self, writer: &Self, record: &[u8], out: &mut Vec<u8>) -> Result<(), RecordError> {
         let start = out.len();
         let result = match (&self.model, &writer.model) {

@@ -67,8 +67,8 @@ impl RecordCodec {
             .map_err(|stop| stop.finish(self.kind()))
     }
 
-    /// Matches the names of columns with fields. `address.city` names a nested field. If no field has exactly the
-    /// name, case, spaces, `_` and `-` are ignored. Columns without a name must stay empty.
+    /// Creates an encoder for CSV rows by matching column names to schema fields. `address.city` names a nested field. If there is no
+    /// exact match, the comparison ignores case, spaces, `_` and `-`. Columns without a name must be empty.
     ///
     /// An empty CSV cell becomes null if the field is nullable, an empty string for a required string field, and otherwise an absent
     /// field. A cell for an array, map or record field must contain JSON.
@@ -90,8 +90,8 @@ impl RecordCodec {
                     .map_err(|stop| stop.finish(self.kind()))?;
             }
         }
-        // Require a matching column. Otherwise a JSON Schema that allows additional properties would accept a data row as the header
-        // row.
+        // Require at least one column name to match a schema field. Otherwise a JSON Schema that allows additional properties would
+        // accept a data row as the header row.
         let declared = fields.names(root);
         if !declared.is_empty() && !targets.iter().any(|target| declared.contains(&target.name.as_str())) {
             let problem = format!(
@@ -161,7 +161,8 @@ impl RowEncoder {
         self.separator = separator;
     }
 
-    /// Appends the record of one row; after an error `out` is unchanged. Cells that are missing at the end are empty.
+    /// Encodes one row of text cells as a record and appends it to `out`, which is unchanged on error. Missing trailing cells are treated
+    /// as empty.
     pub fn encode(&self, cells: &[impl AsRef<str>], out: &mut Vec<u8>) -> Result<(), RecordError> {
         let mut cells: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
         cells.resize(cells.len().max(self.columns), "");

@@ -37,7 +37,8 @@ pub fn build(root: &Value, documents: &[(&str, Value)]) -> Result<JsonSchema, Sc
 struct Graph<'a> {
     resolver: Resolver<'a>,
     nodes: Vec<Node>,
-    /// The node of each JSON value that has one. It is only used for lookups, so addresses do not affect results.
+    /// Maps the memory address of a JSON value to the schema node built from it. The map is only used for lookups, so the order of
+    /// addresses does not affect results.
     by_address: BTreeMap<*const Value, NodeId>,
     queue: Vec<(NodeId, Location<'a>)>,
     defect: Option<SchemaError>,
@@ -50,7 +51,7 @@ impl<'a> Graph<'a> {
         self.nodes.len() - 1
     }
 
-    /// The node of a subschema, which is built later if it is new.
+    /// Returns the graph node id for a subschema. A subschema that was not seen before is queued to be built later.
     fn schedule(&mut self, location: Location<'a>) -> NodeId {
         let address = std::ptr::from_ref(location.value);
         if let Some(id) = self.by_address.get(&address) {
@@ -261,7 +262,8 @@ impl<'a> Subschema<'_, 'a> {
         Ok(Some(Shape::Combined(combinator, ids)))
     }
 
-    /// Adds the constraints of a subschema's declared types, then those of types that only its keywords imply.
+    /// Adds a subschema's type-specific constraints: first for the types that its `type` keyword lists, then for types that are only
+    /// implied by its other keywords.
     fn typed_parts(&mut self, parts: &mut Vec<Shape>) {
         let names = |value: &'a Value| {
             value.as_str().map(|name| BTreeSet::from([name])).or_else(|| as_strings(value))

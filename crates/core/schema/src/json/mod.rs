@@ -30,7 +30,7 @@ type NodeId = usize;
 pub(crate) struct JsonSchema {
     nodes: Vec<Node>,
     root: NodeId,
-    /// The first invalid keyword or unresolved `$ref`. The graph is built without it.
+    /// The error for the first invalid keyword or unresolved `$ref`, if any. The parsed schema omits the invalid part.
     defect: Option<SchemaError>,
 }
 
@@ -38,7 +38,8 @@ pub(crate) struct JsonSchema {
 struct Node {
     shape: Shape,
     has_default: bool,
-    /// Kafka Connect's `"connect.type":"bytes"`, which has been written with different JSON types.
+    /// Whether the subschema has Kafka Connect's `"connect.type":"bytes"`. Such schemas exist with different JSON types, so two of them
+    /// are compatible even if their types differ.
     is_connect_bytes: bool,
 }
 
@@ -59,7 +60,7 @@ enum Shape {
     Enum(BTreeSet<String>),
     Const(String),
     Not(NodeId),
-    /// `if`, `then` and `else`, which are not compared.
+    /// A schema with `if`, `then` and `else`. Compatibility checks do not compare these keywords.
     Conditional,
     Combined(Combinator, Vec<NodeId>),
     Ref(NodeId),
@@ -110,7 +111,7 @@ struct ObjectRules {
 struct ArrayRules {
     /// The schema of all items.
     items: Option<NodeId>,
-    /// The schemas of the first items.
+    /// The positional (tuple) schemas of an array: the first schema applies to the first item, and so on.
     tuple: Vec<NodeId>,
     additional: Additional,
     count: Bounds,
@@ -200,7 +201,8 @@ impl Combinator {
 }
 
 impl Shape {
-    /// The kind of constraint, for messages. Shapes with different names are different types.
+    /// Describes the kind of value that the subschema accepts, such as "a string", for messages. Subschemas with different descriptions
+    /// count as different types.
     fn name(&self) -> &'static str {
         match self {
             Self::Anything => "any value",

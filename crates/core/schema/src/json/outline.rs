@@ -1,10 +1,10 @@
-//! The properties of a JSON Schema, and an example. Only references within the same text are followed.
+//! Lists the properties of a JSON Schema and generates an example record. Only `$ref`s within the same schema document are followed.
 
 use crate::SchemaError;
 use crate::outline::{Outline, OutlineField, Outliner, is_short, zero};
 use crate::value::{self, Object, Value};
 
-/// The most alternatives that are shown or expanded.
+/// The maximum number of entries of a JSON Schema list, such as the alternatives of `oneOf`, that the schema outline shows or expands.
 const MAX_SHOWN: usize = 12;
 
 pub(crate) fn outline(text: &str) -> Result<Outline, SchemaError> {

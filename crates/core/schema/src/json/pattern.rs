@@ -6,7 +6,7 @@
 use headwater_java::regex::{Ascii, translate};
 use regex::{Regex, RegexBuilder};
 
-/// The most memory of a compiled pattern, and of its cache.
+/// The memory limit in bytes for a compiled regular expression, and for its cache.
 const MAX_COMPILED_BYTES: usize = 128 << 10;
 
 /// Checks a pattern for the syntax errors that every regex dialect rejects.

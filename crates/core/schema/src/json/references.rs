@@ -26,7 +26,7 @@ impl<'a> Location<'a> {
         Self { value, base: base.into(), draft: declared.unwrap_or(default_draft), is_document: true }
     }
 
-    /// The location of a nested value. This location must come from [`Resolver::enter`].
+    /// Returns the location of a JSON value nested in this one. `self` must be a result of [`Resolver::enter`].
     pub fn child(&self, value: &'a Value) -> Self {
         Self { value, is_document: false, ..self.clone() }
     }
@@ -94,7 +94,8 @@ impl<'a> Resolver<'a> {
         })
     }
 
-    /// Registers the ids and anchors in a value. Of two equal ones the first wins.
+    /// Indexes the ids and anchors of a JSON Schema, so that references to them can be resolved. If one is declared twice, the first
+    /// declaration is used.
     fn index(&mut self, location: &Location<'a>) -> Result<(), Exhausted> {
         let inner = self.apply_id(location)?;
         let id = location.keyword(location.draft.id_keyword()).map(split_fragment);

@@ -9,7 +9,7 @@ use crate::limits::Exhausted;
 use crate::tags::{EntityType, Walk};
 use crate::value::{Object, Value};
 
-/// The kinds of JSON Schema constraint. Their order determines the index of a subschema in a tag path.
+/// The kinds of JSON Schema constraint. Subschemas are sorted in this order to get the indexes used in the paths of tagged fields.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
     Array,
@@ -41,8 +41,9 @@ impl Path {
         Ok(Self { full: walk.join(&self.full, step)?, short: walk.join(&self.short, step)? })
     }
 
-    /// The tag path for the constraints of one `kind` in a subschema. A subschema with several `kinds` counts as a combined schema, so
-    /// the path gains `step` and the kind's index.
+    /// Builds the path by which tags address one `kind` of constraints, such as those for objects or arrays, in a JSON subschema. A
+    /// subschema with several `kinds` is treated as a combination of one schema per kind, so `step` and the kind's index are appended to
+    /// the path.
     fn among(&self, walk: &mut Walk<'_>, step: &str, kinds: &[Kind], kind: Kind) -> Result<Self, Exhausted> {
         let full = match kinds.iter().position(|it| *it == kind) {
             Some(index) if kinds.len() > 1 => walk.join(&self.full, &format!("{step}.{index}"))?,
@@ -55,7 +56,7 @@ impl Path {
 const COMBINATIONS: [(Combinator, &str); 3] =
     [(Combinator::All, "allof"), (Combinator::Any, "anyof"), (Combinator::One, "oneof")];
 
-/// The declared types, or those that keywords imply, sorted.
+/// Lists the types that a JSON Schema declares in `type`, or else those implied by its other keywords, in sorted order.
 fn types(schema: &Object) -> Vec<Kind> {
     let of_name = |name: &Value| match name.as_str()? {
         "array" => Some(Kind::Array),
@@ -100,7 +101,7 @@ fn kinds(schema: &Object) -> Vec<Kind> {
     kinds
 }
 
-/// The sort key for the subschemas of a combination. Those with equal keys stay in the order written.
+/// Computes the sort key of a subschema within `allOf`, `anyOf` or `oneOf`. Subschemas with equal keys keep their original order.
 fn rank(schema: &Value) -> impl Ord + use<> {
     let empty = Object::default();
     let schema = schema.as_object().unwrap_or(&empty);

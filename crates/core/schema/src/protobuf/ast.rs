@@ -79,7 +79,7 @@ pub struct Group {
 }
 
 impl Message {
-    /// The types that the message's groups declare, except those in `extend` blocks.
+    /// Returns the nested message types declared by this message's proto2 `group` fields, except those in `extend` blocks.
     pub fn group_types(&self) -> impl Iterator<Item = &Message> {
         self.groups
             .iter()
@@ -193,7 +193,7 @@ pub fn scalar_number(type_name: &str) -> Option<u64> {
     SCALARS.iter().find(|(name, _)| *name == type_name).map(|(_, number)| *number)
 }
 
-/// The value of a standard option that is a string or a word.
+/// Returns the value of the built-in Protobuf option `name`, if it is a string or an unquoted word.
 pub fn standard_option<'a>(options: &'a [ProtoOption], name: &str) -> Option<&'a str> {
     options.iter().rev().find(|option| !option.is_custom && option.name == name)?.value.as_text()
 }

@@ -296,8 +296,8 @@ impl<'a> Comparison<'a> {
         )
     }
 
-    /// Whether two message types have the same name within their packages and, if one of them is in a reference, are
-    /// compatible. The schema's own messages are compared where they are declared.
+    /// Whether the reader's and the writer's message types have the same name, ignoring the package. If either comes from a referenced
+    /// schema, they must also be compatible. Messages declared in the schemas themselves are checked for compatibility separately.
     fn same_message(&mut self, types: Pair<(&'a str, Symbol<'a>)>) -> Result<bool, Exhausted> {
         let (names, symbols) = (types.map(|(name, _)| name), types.map(|(_, symbol)| symbol));
         let local_names = types.map(|(name, symbol)| &name[symbol.package_bytes..]);

@@ -67,14 +67,14 @@ impl ProtobufSchema {
         crate::tags::list(|walk| tags::walk_entities(walk, &mut self.file.messages.clone(), ""))
     }
 
-    /// The schema text with inline tags added and removed.
+    /// Adds the inline tags in `add`, removes those in `remove`, and returns the resulting schema text.
     pub fn with_tags(&self, add: &[EntityTags], remove: &[EntityTags]) -> Result<String, SchemaError> {
         let mut file = self.file.clone();
         crate::tags::edit(add, remove, |walk| tags::walk_entities(walk, &mut file.messages, ""))?;
         print::print(&file)
     }
 
-    /// The `FileDescriptorProto` in base64. Fails if a type is not defined.
+    /// Encodes the schema as a `FileDescriptorProto` in base64. Fails if the schema uses an undefined type.
     pub fn serialized(&self) -> Result<String, SchemaError> {
         descriptor::encode(self)
     }
@@ -82,7 +82,7 @@ impl ProtobufSchema {
 
 fn parse_file(text: &str) -> Result<File, SchemaError> {
     parse::parse(text).or_else(|text_error| match descriptor::decode(text) {
-        // Print and reparse the descriptor, so that it gives exactly the schema that its stored text will give.
+        // A binary descriptor is stored as `.proto` text, so print and reparse it to get exactly the schema that will be loaded later.
         Some(file) => parse::parse(&print::print(&file?)?),
         None => Err(text_error),
     })

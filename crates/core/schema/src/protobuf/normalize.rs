@@ -1,4 +1,4 @@
-//! Rewrites of a file: the normal form, and the format `ignore_extensions`.
+//! Rewrites a `.proto` file into its normalized form, or into the schema registry's `ignore_extensions` output format.
 //!
 //! The normal form sorts imports, fields, options and ranges, and uses absolute type names. Messages keep their
 //! order, because records identify their message by its index.
@@ -110,7 +110,7 @@ impl<'a> Normalizer<'a> {
         Ok(())
     }
 
-    /// Joins the blocks that extend the same message.
+    /// Merges the Protobuf `extend` blocks that extend the same message.
     fn extends(&mut self, scope: &str, extends: &mut Vec<Extend>) -> Result<(), SchemaError> {
         let mut positions = BTreeMap::new();
         for mut extend in
@@ -238,8 +238,8 @@ fn is_message(value: &OptionValue) -> bool {
     matches!(value, OptionValue::Map(_) | OptionValue::Member(_))
 }
 
-/// Merges the message values of one option. A key that occurs in several gets a list of its distinct values. A key in a dotted path, such
-/// as `b` in `(a).b.c`, must be a singular field, so its values are merged instead.
+/// Merges several message-typed values of the same Protobuf option. A field that occurs in more than one becomes a list of its distinct
+/// values. A field inside a dotted path, such as `b` in `(a).b.c`, cannot be repeated, so its values are merged recursively instead.
 fn merge_messages(messages: &[&OptionValue]) -> OptionValue {
     let mut by_key: BTreeMap<&String, Vec<&OptionValue>> = BTreeMap::new();
     for message in messages {

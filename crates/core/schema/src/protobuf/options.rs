@@ -12,7 +12,7 @@ pub fn statement(scanner: &mut Scanner<'_>) -> Parsed<ProtoOption> {
     Ok(option)
 }
 
-/// The options in square brackets after a field or an enum value, if there are any.
+/// Parses the options in square brackets after a field or an enum value, if there are any.
 pub fn bracketed(scanner: &mut Scanner<'_>) -> Parsed<Vec<ProtoOption>> {
     let mut options = Vec::new();
     if scanner.eat(b'[')? {
@@ -25,8 +25,8 @@ pub fn bracketed(scanner: &mut Scanner<'_>) -> Parsed<Vec<ProtoOption>> {
     Ok(options)
 }
 
-/// Moves `default` and `json_name` to the end, where the stored text has them. A default has quotes if the field is
-/// a string, or if it would not parse without them.
+/// Moves a field's `default` and `json_name` options to the end of its option list, as in the schema text that the registry stores. The
+/// default value is quoted if the field is a string, or if the value would not parse without quotes.
 pub fn in_field_order(mut options: Vec<ProtoOption>, field_type: &FieldType) -> Vec<ProtoOption> {
     let is_string = matches!(field_type, FieldType::Plain(name) if name == "string");
     for (name, is_quoted) in [("default", is_string), ("json_name", true)] {
@@ -115,7 +115,7 @@ fn map(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
     Ok(OptionValue::Map(merge_entries(entries)))
 }
 
-/// The values of a repeated key become one list, in the position of the first.
+/// Merges option entries that have the same key into one list, at the position of the key's first occurrence.
 pub fn merge_entries(written: impl IntoIterator<Item = (String, OptionValue)>) -> Vec<(String, OptionValue)> {
     let mut entries: Vec<(String, OptionValue)> = Vec::new();
     let mut positions = BTreeMap::new();

@@ -27,7 +27,7 @@ impl<'a> Scanner<'a> {
         SchemaError::syntax(self.text, self.position, problem)
     }
 
-    /// Counts a level of nesting until [`Self::ascend`].
+    /// Enters one level of nesting, and fails if that exceeds the depth limit. [`Self::ascend`] leaves the level.
     pub fn descend(&mut self) -> Parsed<()> {
         self.depth += 1;
         if self.depth > MAX_DEPTH { Err(too_deep()) } else { Ok(()) }
@@ -65,7 +65,7 @@ impl<'a> Scanner<'a> {
         if self.eat(symbol)? { Ok(()) } else { Err(self.error(format!("expected '{}'", char::from(symbol)))) }
     }
 
-    /// The next word, which is empty if another token is next.
+    /// Returns the next word without consuming it, or an empty string if the next token is not a word.
     pub fn peek_word(&mut self) -> Parsed<&'a str> {
         self.peek()?;
         Ok(&self.rest()[..self.rest().bytes().take_while(|byte| is_word_byte(*byte)).count()])
@@ -84,7 +84,7 @@ impl<'a> Scanner<'a> {
         if word.is_empty() { Err(self.error(format!("expected {expected}"))) } else { Ok(word) }
     }
 
-    /// A decimal, octal or hexadecimal `int32`.
+    /// Parses a decimal, octal or hexadecimal `int32` literal.
     pub fn integer(&mut self) -> Parsed<i32> {
         let word = self.word("a number")?;
         let (sign, digits) = word.split_at(usize::from(word.starts_with('-')));
@@ -101,7 +101,7 @@ impl<'a> Scanner<'a> {
         Ok(matches!(self.peek()?, Some(b'"' | b'\'')))
     }
 
-    /// One string, or several adjacent strings joined.
+    /// Parses a string literal. Adjacent literals are concatenated.
     pub fn string(&mut self) -> Parsed<String> {
         if !self.is_at_string()? {
             return Err(self.error("expected a string"));

@@ -1,5 +1,5 @@
-//! The types and extensions that a schema can name. As with Confluent, that is everything in its references and in
-//! the well-known files, whether it is imported or not.
+//! The symbol table of a Protobuf schema: the types and extensions that it can refer to. As in Confluent's registry, that includes
+//! everything in its references and in the well-known files, whether imported or not.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ pub struct Symbols<'a> {
 #[derive(Clone, Copy)]
 pub struct Symbol<'a> {
     pub definition: Definition<'a>,
-    /// The length of the package and its dot in the full name.
+    /// The length in bytes of the package prefix of the symbol's full name, including the trailing dot.
     pub package_bytes: usize,
     /// Whether the type is defined in the schema itself, not in a reference.
     pub is_own: bool,
@@ -100,7 +100,7 @@ impl<'a> Symbols<'a> {
     }
 }
 
-/// Searches from the innermost scope outward. A name with a leading dot is absolute.
+/// Resolves a Protobuf name, searching from the innermost scope outward. A name with a leading dot is fully qualified.
 pub fn find<'m, T: Copy>(
     map: &'m BTreeMap<String, T>,
     scope: &str,

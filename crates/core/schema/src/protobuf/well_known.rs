@@ -1,5 +1,5 @@
-//! The files that a schema may import without a reference. Only their names are needed: they are the same in
-//! every version of a schema, so they are never compared.
+//! The well-known `.proto` files, which a schema may import without a schema reference. Only their names are needed: they are the same in
+//! every schema version, so compatibility checks never compare them.
 
 pub struct WellKnownFile {
     /// The import path without `.proto`. Its directory is also the package.

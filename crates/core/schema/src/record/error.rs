@@ -7,7 +7,7 @@ use crate::limits::{Exhausted, MAX_DEPTH};
 use crate::parameters::SchemaType;
 use crate::value::Value;
 
-/// A record does not fit its schema or is above a limit.
+/// The error for a record that does not match its schema or exceeds a limit.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct RecordError {
     /// The path of the invalid value, such as `lines[2].count`. Empty for the record as a whole.

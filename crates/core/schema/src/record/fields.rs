@@ -70,7 +70,7 @@ pub(crate) struct FieldInfo {
 pub(crate) enum TimeField {
     Date,
     Time,
-    /// A timestamp field, whose `unit` is given in nanoseconds.
+    /// A timestamp field. `unit` is the length of its time unit in nanoseconds, such as 1,000,000 for milliseconds.
     Timestamp {
         unit: i128,
     },

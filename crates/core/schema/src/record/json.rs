@@ -57,12 +57,12 @@ impl<'a> JsonWriter<'a> {
             .map_err(|_| above_limit(format_args!("its JSON is longer than {} bytes", self.max_bytes)))
     }
 
-    /// The JSON of this record so far.
+    /// Returns the JSON text that has been written so far for the current record.
     pub fn written(&self) -> &str {
         &self.text[self.start..]
     }
 
-    /// Makes the value that begins at `position` of [`Self::written`] the only member of an object.
+    /// Wraps the JSON value that starts at `position` in [`Self::written`] in an object, as its only member `name`.
     pub fn wrap(&mut self, position: usize, name: &str) -> Walked {
         self.text.insert_str(self.start + position, &format!("{{{}:", JsonString(name)));
         self.put('}')

@@ -34,7 +34,7 @@ pub fn print_date_time(nanos: i128) -> Option<String> {
     Some(format!("{}T{}", print_date(nanos.div_euclid(DAY))?, print_time(nanos.rem_euclid(DAY))?))
 }
 
-/// A number of exactly `length` digits that is below `end`.
+/// Parses a decimal number; `None` unless it has exactly `length` digits and is less than `end`.
 fn digits(text: &str, length: usize, end: i128) -> Option<i128> {
     let is_digits = text.len() == length && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|number| is_digits && *number < end)
@@ -50,7 +50,7 @@ pub fn parse_date(text: &str) -> Option<i128> {
     (1..=days_in_month(year, month)).contains(&day).then(|| days_from_civil(year, month, day).into())
 }
 
-/// Splits `12.5` into `12` and the nanoseconds.
+/// Splits seconds such as `12.5` into the whole part, `12`, and the fraction in nanoseconds.
 pub fn split_fraction(text: &str) -> Option<(&str, i128)> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let missing = 9_usize.checked_sub(fraction.len())?;
@@ -68,7 +68,7 @@ pub fn parse_time(text: &str) -> Option<i128> {
     )
 }
 
-/// The time as written, and its offset from UTC if it has one. A space may replace the `T`.
+/// Parses an ISO 8601 date and time. Returns the local time, and its offset from UTC if the text has one. A space may replace the `T`.
 pub fn parse_date_time(text: &str) -> Option<(i128, Option<i128>)> {
     let (date, time) = text.split_once(['T', 't', ' '])?;
     let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));

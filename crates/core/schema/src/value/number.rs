@@ -26,7 +26,7 @@ pub fn as_float<T: FromStr + Copy + Into<f64>>(value: &Value) -> Option<T> {
     }
 }
 
-/// A JSON number after Jackson has read it as an integer or a `double` and written it again.
+/// Reformats a JSON number as Jackson would, by parsing it as an integer or a `double` and printing it again.
 pub fn through_double(digits: &str) -> Value {
     match digits.parse() {
         Ok(number) if digits.contains(['.', 'e', 'E']) => java_double(number),
@@ -35,7 +35,8 @@ pub fn through_double(digits: &str) -> Value {
     }
 }
 
-/// A JSON number as `BigDecimal.toString` prints it: the digits stay, the notation may change.
+/// Reformats a JSON number as Java's `BigDecimal.toString` would print it. The digits are preserved, but it may switch between plain and
+/// scientific notation.
 pub fn through_big_decimal(written: &str) -> Value {
     let (mantissa, exponent) = written.split_once(['e', 'E']).unwrap_or((written, "0"));
     let Ok(exponent) = exponent.parse::<i32>() else { return Value::Number(written.to_owned()) };

@@ -14,7 +14,7 @@ pub fn parse(text: &str) -> Result<Value, SchemaError> {
     Parser::new(text, true).document()
 }
 
-/// Parses one value, which must be the whole text and have at most [`MAX_JSON_VALUES`].
+/// Parses `text` as a single JSON document that contains at most [`MAX_JSON_VALUES`] values.
 pub fn parse_record(text: &str) -> Result<Value, SchemaError> {
     Parser { values_left: MAX_JSON_VALUES, ..Parser::new(text, false) }.document()
 }
@@ -121,7 +121,7 @@ impl<'a> Parser<'a> {
         Ok(())
     }
 
-    /// Parses from an opening bracket to `close`.
+    /// Parses the comma-separated items of an array or object, from the opening bracket to the closing bracket `close`.
     fn sequence<T>(
         &mut self,
         close: &str,

@@ -1,5 +1,5 @@
-//! Schemas that are large, deep, recursive or exponential. Without the limits these tests would overflow the stack
-//! or not end.
+//! Tests schemas that are very large, deeply nested, recursive or exponentially expensive to process. Without the schema limits, these
+//! tests would overflow the stack or never finish.
 
 use headwater_schema::SchemaType::{Avro, Json, Protobuf};
 use headwater_schema::limits::{MAX_DEPTH, MAX_INCOMPATIBILITIES, MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES};
@@ -47,8 +47,8 @@ fn a_long_text_is_refused() {
 
 #[test]
 fn the_deepest_nesting_works_and_deeper_nesting_is_refused() {
-    // Each case nests a schema: the opening text, two different innermost types, the closing text, and the levels that one opening
-    // adds.
+    // Each case builds a nested schema from: the text that opens a nesting, two different innermost types, the text that closes it, and
+    // the depth that each nesting adds.
     let cases = [
         (Avro, r#"{"type":"array","items":"#, [r#""int""#, r#""null""#], "}", 1),
         (Avro, r#"[{"type":"map","values":"#, [r#""int""#, r#""null""#], "}]", 2),

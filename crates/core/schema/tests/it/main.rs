@@ -12,7 +12,7 @@ mod tags;
 
 use headwater_schema::{Dependency, Schema, SchemaError, SchemaType};
 
-/// Parses and validates a new schema as a registry does. `references` are names and texts.
+/// Parses and validates a new schema as a registry does. `references` holds the name and text of each schema that it references.
 fn register(kind: SchemaType, text: &str, references: &[(&str, &str)]) -> Result<Schema, SchemaError> {
     let dependencies: Vec<_> = references.iter().map(|(name, text)| Dependency { name, text }).collect();
     let schema = Schema::parse(kind, text, &dependencies)?;

@@ -15,7 +15,8 @@ fn entity(entity_type: EntityType, path: &str, tags: &[&str]) -> EntityTags {
     }
 }
 
-/// Adds a tag by each path, expects it under the listed path, and removes it again.
+/// For each case, adds a tag at the first path, asserts that the schema lists it under the second path, and asserts that removing it
+/// restores the schema.
 #[track_caller]
 fn assert_paths(schema: &Schema, cases: &[(EntityType, &str, EntityType, &str)]) {
     for (entity_type, path, listed_type, listed) in cases {

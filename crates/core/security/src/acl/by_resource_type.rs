@@ -10,12 +10,13 @@ use headwater_metadata::acls::AclsImage;
 
 use super::{Identity, StandardAuthorizer};
 
-/// The resource name that Kafka authorizes first, so that super users and `allow.everyone.if.no.acl.found` apply.
+/// An arbitrary topic name. To decide whether a client may access any topic, this name is authorized first, as in Kafka, so that super
+/// users and `allow.everyone.if.no.acl.found` apply.
 const SOME_NAME: &str = "hardcode";
 
 impl StandardAuthorizer {
-    /// Whether the client may perform `operation` on some topic, existing or not. Unlike for a single resource, no operation implies
-    /// another.
+    /// Whether the client may perform `operation` on at least one topic name, whether or not that topic exists. Unlike in the check for a
+    /// single resource, implied permissions, such as DESCRIBE from WRITE, do not count.
     #[must_use]
     pub fn allows_with_some_topic(
         &self,

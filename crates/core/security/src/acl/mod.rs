@@ -125,7 +125,7 @@ impl StandardAuthorizer {
     }
 }
 
-/// The ACLs whose patterns match a resource. The search is lazy, so a super user does not start it.
+/// Iterates over the ACLs whose patterns match a resource. The iterator is lazy, so authorizing a super user needs no ACL lookup.
 fn matching<'a: 'n, 'n>(acls: &'a AclsImage, resource: Resource<'n>) -> impl Iterator<Item = &'a AclBinding> {
     let kind = resource.kind();
     let name = resource.name();

@@ -85,7 +85,7 @@ impl Acknowledgement {
     }
 }
 
-/// Checks the form of one partition's acknowledgements. `supports_renew` follows from the request's version.
+/// Checks that one partition's acknowledgements are well-formed. `supports_renew` is whether the request's version allows the RENEW type.
 ///
 /// # Errors
 /// `InvalidRequest`, as a partition-level error.

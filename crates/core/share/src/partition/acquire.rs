@@ -108,8 +108,8 @@ impl SharePartition {
         if from >= end || from.0 > self.inspect_from().unwrap_or(self.ranges.end()) {
             return;
         }
-        // Add to the count of removed records only the offsets known to have held a record. An offset between stored state ranges may
-        // never have held one.
+        // Count a missing offset as a removed record only if it is known to have held one. An offset in a gap between the stored state
+        // ranges may never have held a record.
         let known = self.ranges.overlapping(from.0..end.0).filter(|(span, range)| {
             is_waiting(&range.phase) && (range.delivery_count > 0 || span.start < self.inspected_end)
         });
@@ -136,7 +136,8 @@ impl SharePartition {
         }
     }
 
-    /// The first unfinished offset whose key and delivery time have not been read; `None` if the configuration needs neither.
+    /// Returns the offset from which record keys and scheduled delivery times must still be read from the log, skipping acknowledged and
+    /// archived records. `None` if the share group uses neither key ordering nor scheduled delivery.
     fn inspect_from(&self) -> Option<i64> {
         self.config.inspects_records().then(|| {
             let mut rest = self.ranges.overlapping(self.inspected_end..self.ranges.end());

@@ -39,8 +39,8 @@ pub struct PartitionConfig {
     /// Whether records that were rejected or reached the delivery count limit are written to a dead-letter topic before they are
     /// archived.
     pub dead_letters: bool,
-    /// With back-off, key ordering or delivery times: the limit on waiting and in-flight records. At this limit no further record is
-    /// read from the log.
+    /// The maximum number of waiting and in-flight records in a share partition that uses redelivery back-off, key ordering or scheduled
+    /// delivery. At this limit no further record is read from the log.
     pub max_unfinished_records: u32,
 }
 

@@ -37,14 +37,16 @@ pub struct RecordInfo {
     pub deliver_at_ms: Option<i64>,
 }
 
-/// Hashes a record key with FNV-1a. The hash is never stored, and a collision only makes one key wait for another.
+/// Hashes a record key with FNV-1a, for delivering each key's records in order. The hash is never persisted, and a collision only makes
+/// one key's records wait for those of another key.
 #[must_use]
 pub fn key_hash(key: &[u8]) -> u64 {
     key.iter()
         .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3))
 }
 
-/// The time in a value of [`DELIVER_AT_HEADER`]. A record with any other value is delivered without delay.
+/// Parses a record's scheduled delivery time from the value of its [`DELIVER_AT_HEADER`] header. If the value is not an integer, returns
+/// `None`, and the record is delivered without delay.
 #[must_use]
 pub fn parse_deliver_at(value: &[u8]) -> Option<i64> {
     str::from_utf8(value).ok()?.trim().parse().ok()

@@ -48,7 +48,8 @@ pub struct PartitionStats {
     pub end_offset: Offset,
     /// The number of records that are acquired, or whose acknowledgement is being stored.
     pub locked_records: i64,
-    /// The number of records read from the log that wait for a consumer, a time, or an earlier record of their key.
+    /// The number of records read from the log that are waiting for a consumer, for a redelivery back-off or scheduled delivery time, or
+    /// for an earlier record with the same key to finish.
     pub waiting_records: i64,
     pub dead_letters_due: i64,
     /// The number of accepted or archived records above the start offset.
@@ -150,7 +151,7 @@ impl SharePartition {
         running.map(|(until_ms, span, _)| (span, until_ms)).collect()
     }
 
-    /// Takes the group's current settings. Locks and back-offs that have started keep their deadlines.
+    /// Applies the share group's current settings. Acquisition locks and back-offs that have already started keep their deadlines.
     pub fn configure(&mut self, config: PartitionConfig) {
         let before = std::mem::replace(&mut self.config, config);
         if (before.order_by_key, before.deliver_at) == (config.order_by_key, config.deliver_at) {
@@ -165,7 +166,8 @@ impl SharePartition {
         });
     }
 
-    /// Stores the start offset without waiting for an acknowledgement, so that the next leader does not resolve `latest` again.
+    /// Persists the share partition's start offset even if no consumer has acknowledged a record yet. Otherwise the next leader would
+    /// apply the `latest` offset reset again.
     pub fn store_start_offset(&mut self) {
         self.outbox.submit(Transition::default());
     }
@@ -203,7 +205,8 @@ impl SharePartition {
         [deadline, scheduled, self.outbox.next_retry_ms()].into_iter().flatten().min()
     }
 
-    /// Ends the locks and delays that are due, and retries failed writes.
+    /// Expires the acquisition locks that have timed out, makes records available whose delivery delay is over, and retries failed
+    /// writes.
     pub fn expire(&mut self, now: Now) {
         loop {
             let first = self.ranges.by_deadline().next().filter(|(at_ms, ..)| *at_ms <= now.monotonic_ms);
@@ -261,7 +264,8 @@ impl SharePartition {
     }
 }
 
-/// The delivery state of a record once its release is stored.
+/// Returns the state that a released record enters once the release is persisted: waiting for its redelivery back-off if one applies,
+/// otherwise available.
 fn released_phase(config: &PartitionConfig, now: Now, delivery_count: i16) -> Phase {
     match config.backoff.filter(|_| delivery_count > 0) {
         Some(backoff) => {

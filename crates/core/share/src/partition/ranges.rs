@@ -25,7 +25,7 @@ pub(super) enum Outcome {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// The record can be acquired, unless an earlier record has the same key.
+    /// The record can be acquired. With per-key ordering, it must first wait for earlier records with the same key.
     Available,
     /// The record was released, and becomes available at this monotonic time.
     BackingOff {
@@ -36,8 +36,8 @@ pub(super) enum Phase {
         wall_ms: i64,
     },
     Acquired(Lock),
-    /// The record's new state is being written. If the write fails, the record returns to its acquisition lock; without a lock the
-    /// write is retried.
+    /// The record's new delivery state is being written to the share coordinator. If the write fails, the record becomes acquired again
+    /// under its previous `lock`; if it had no lock, the write is retried.
     Storing {
         outcome: Outcome,
         lock: Option<Lock>,
@@ -157,7 +157,8 @@ impl Ranges {
         }
     }
 
-    /// Changes each range in `span`, after splitting those that cross its bounds. Keys must be set in the order of offsets.
+    /// Applies `change` to each offset range in `span`, after splitting the ranges that cross the bounds of `span`. Callers must assign
+    /// record key hashes to ranges in offset order.
     pub(super) fn update(&mut self, span: Span, mut change: impl FnMut(Span, &mut OffsetRange)) {
         let mut offset = span.start;
         loop {

@@ -90,8 +90,8 @@ pub(super) struct Outbox {
 }
 
 impl Outbox {
-    /// Queues record state changes for writing. While dead letters cannot be written, the other changes and the response do not wait
-    /// for them.
+    /// Queues a share partition's record state changes to be persisted. If writes to the dead-letter topic are failing, the changes that
+    /// need no dead letter are queued separately, so that they and the client's response are not delayed.
     pub(super) fn submit(&mut self, mut transition: Transition) {
         if transition.dead_letters.is_empty() {
             return self.submit_state(transition);
@@ -293,9 +293,9 @@ fn state_batch(span: Span, delivery_state: i8, delivery_count: i16) -> StateBatc
     }
 }
 
-/// The state batch to store for acknowledged or archived records. With back-off, key ordering or scheduled delivery, any number of them
-/// can be above the start offset. They then all get the same state and delivery count, so that the share coordinator merges them and the
-/// stored state grows only with unfinished records.
+/// Builds the state batch that persists a range of acknowledged or archived records. With redelivery back-off, key ordering or scheduled
+/// delivery, an unlimited number of such records can be above the start offset. They are then all stored as archived with the same
+/// delivery count, so that the share coordinator merges them and the stored state grows only with unfinished records.
 fn finished_batch(config: &PartitionConfig, span: Span, state: i8, delivery_count: i16) -> StateBatch {
     if config.records_can_wait() {
         state_batch(span, delivery_state::ARCHIVED, i16::MAX)

@@ -24,7 +24,7 @@ const WRITE_UNINITIALIZED: ShareError = ShareError::new(
     "Write operation on uninitialized share partition not allowed.",
 );
 
-/// InitializeShareGroupState: replaces whatever is stored.
+/// The InitializeShareGroupState operation, which replaces any stored state of the share partition.
 #[derive(Clone, Debug)]
 pub struct InitializeState {
     pub key: SharePartitionKey,
@@ -152,8 +152,8 @@ impl Shard {
         entry.check_state_epoch(request.state_epoch)?;
         check_exists(context, &request.key)?;
         let StateWrite { mut start_offset, mut delivery_complete_count, ref batches } = request.write;
-        // Keep the stored start offset if a delayed write has a lower one: the state below it is deleted, so those records would be
-        // redelivered.
+        // Do not let a delayed write lower the stored start offset. The delivery state below it has been deleted, so those records would
+        // be delivered again.
         if start_offset != Offset::NONE && start_offset < entry.state.start_offset {
             start_offset = entry.state.start_offset;
             delivery_complete_count = entry.state.delivery_complete_count;

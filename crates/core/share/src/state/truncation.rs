@@ -41,8 +41,8 @@ impl StoredState {
         }
     }
 
-    /// The share partition's state without the offsets from `end` on, as a write to the share coordinator; `None` if there is nothing to
-    /// remove.
+    /// Builds the share state write that removes all offsets from `end` on, for use after log truncation; `None` if the state has no such
+    /// offsets.
     #[must_use]
     pub fn truncated_to(&self, end: Offset) -> Option<StateWrite> {
         if self.end_offset() <= end {

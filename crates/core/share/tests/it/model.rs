@@ -1,5 +1,5 @@
-//! Seeded histories: members fetch, acknowledge and leave while writes fail, arrive late, and leaders and coordinators change.
-//! The checks use only what clients and the coordinator see.
+//! Randomized tests of a share partition: members fetch, acknowledge and leave, while state writes fail or arrive late, and leaders and
+//! coordinators change. The checks use only what clients and the coordinator see.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -267,7 +267,8 @@ impl Model {
 
     /// Runs without further faults until every record is acknowledged or archived.
     fn drain(&mut self) {
-        // Append one more record, whose acknowledgement corrects any stale count of finished records that a delayed write left.
+        // Append one more record. A delayed state write may have stored a stale count of finished records, which acknowledging this
+        // record corrects.
         self.world.append(&[(None, None)], false);
         self.records
             .extend(self.world.log.last().unwrap().records.iter().flatten().map(|it| (it.offset.0, *it)));

@@ -1,4 +1,4 @@
-//! The functions that take lambdas. `expr` has their types and their evaluation.
+//! Declares the SQL functions that take lambdas, such as FILTER. The `expr` module type-checks and evaluates them.
 
 use super::{Body, Function};
 

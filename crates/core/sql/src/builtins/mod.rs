@@ -25,8 +25,9 @@ pub type Binder<T> = fn(&Call<'_>) -> Result<T, String>;
 pub struct Function {
     /// The function's name, in upper case.
     pub name: &'static str,
-    /// Its overloads, such as `(text STRING, start INT) STRING`. The first one that needs no conversion is chosen, or else the
-    /// first one whose parameters the arguments widen to (INT, BIGINT, DECIMAL, DOUBLE). The body receives converted arguments.
+    /// The function's overloads, such as `(text STRING, start INT) STRING`. A call uses the first overload that needs no conversion, or
+    /// else the first one that its arguments can be widened to (INT, BIGINT, DECIMAL, DOUBLE). The implementation receives the converted
+    /// arguments.
     ///
     /// Besides the SQL types, a parameter can be `DECIMAL` (of any precision), `ANY`, a variable of one letter (`ARRAY<T>`,
     /// `MAP<K, V>`), or `UNIT`: a word from `MILLISECONDS` to `DAYS`, which arrives as its milliseconds in a BIGINT. `values T...`
@@ -34,7 +35,8 @@ pub struct Function {
     pub signatures: &'static [&'static str],
     /// A description of the function's result, in a sentence or two.
     pub description: &'static str,
-    /// An expression, and its value as `CAST(… AS STRING)` prints it. For an aggregate function, `x` is 3, 1, 3 and NULL in turn.
+    /// An example call of the function, and its result as `CAST(… AS STRING)` prints it. An aggregate function's example runs over four
+    /// rows in which `x` is 3, 1, 3 and NULL.
     pub example: (&'static str, &'static str),
     pub body: Body,
     /// Whether the body is called when an argument is NULL. Otherwise the result is NULL.

@@ -35,7 +35,7 @@ struct Signature {
 /// The types bound to a signature's type variables `A` to `Z`.
 type Bindings = [Option<Type>; 26];
 
-/// The parts of a list, between the commas that are not inside brackets.
+/// Splits a list at the commas that are not inside brackets.
 fn items(list: &'static str) -> impl Iterator<Item = &'static str> {
     let mut depth = 0;
     let parts = list.split(move |character| {
@@ -76,7 +76,8 @@ impl Signature {
         )
     }
 
-    /// The types to which the arguments convert, and the type of the result.
+    /// Matches a call's arguments against this function signature. Returns the types to convert the arguments to, and the result type;
+    /// `None` if they do not match.
     fn apply(&self, arguments: &[Argument]) -> Option<(Vec<Type>, Type)> {
         let (patterns, mut bindings) = (self.patterns(arguments.len())?, Bindings::default());
         for (pattern, argument) in patterns.iter().zip(arguments) {
@@ -135,7 +136,8 @@ impl Pattern {
         }
     }
 
-    /// Whether an argument type converts to this parameter type. Widens the bindings of its type variables.
+    /// Returns whether an argument of type `ty` can be passed to this parameter. Also widens the types bound to the parameter's type
+    /// variables so that they include `ty`.
     fn bind(&self, ty: &Type, bindings: &mut Bindings) -> bool {
         match (self, ty) {
             (_, Type::Null) | (Pattern::Any | Pattern::Unit, _) => true,

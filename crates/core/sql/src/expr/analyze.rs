@@ -119,8 +119,8 @@ fn interval_arguments(operator: Arithmetic, args: &[ast::Expr]) -> Option<Vec<as
     Some(vec![time.clone(), number(months), number(milliseconds)])
 }
 
-/// Type-checks an operator like [`operator`], with two extra rules for inferred columns: a struct field may be spelled as in the records,
-/// and a string is compared as a time with a time literal.
+/// Type-checks an operator like [`operator`], with two extra rules for columns whose types were inferred. A struct field name may be
+/// spelled as it is in the records. A string that is compared with a date-time literal is compared as a time.
 fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
     let is_time = |arg: &Expr| matches!(&arg.op, Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some());
     match kind {
@@ -258,8 +258,8 @@ fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Typed {
     Ok(Expr::new(Op::Arithmetic(operator), Type::decimal(whole + scale, scale), args))
 }
 
-/// Converts the operands of a comparison to one type. A string compares with a date or time, and a string literal with ROWTIME and
-/// the bounds of a window.
+/// Converts the operands of a comparison to a common type. A string may be compared with a date or time, and a string literal also with
+/// ROWTIME, WINDOWSTART or WINDOWEND.
 fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>, String> {
     let is_time = |arg: &Expr| match &arg.op {
         Op::Column(_, name) => {

@@ -1,4 +1,4 @@
-//! The types of function calls, with and without lambdas.
+//! Type-checks SQL function calls, including those with lambda arguments.
 
 use super::analyze::{Analyzer, boolean};
 use super::{Expr, Op, eval};

@@ -1,4 +1,5 @@
-//! Implicit conversions. A literal adapts to the type that is needed; other expressions only widen.
+//! Implicit SQL type conversions. A literal is converted to whichever type is required; other expressions are converted only to a wider
+//! type.
 
 use bigdecimal::ToPrimitive;
 

@@ -43,7 +43,8 @@ enum Kind {
     Arithmetic(Arithmetic, Type),
     Compare(Comparison),
     Not,
-    /// OR (`true`) or AND (`false`), identified by the operand value that determines the result.
+    /// A logical operator: OR if the flag is `true`, AND if it is `false`. The flag is the operand value that short-circuits the
+    /// evaluation.
     Junction(bool),
     IsNull,
     Between,
@@ -110,7 +111,7 @@ impl Program {
         frame.failure.map_or(Ok(value), Err)
     }
 
-    /// The value without a copy, if the expression is a column.
+    /// If the expression is a plain column reference, borrows that column's value from `row` without copying it.
     pub fn column<'a>(&self, row: &'a [Value]) -> Option<&'a Value> {
         if let Kind::Column(index) = self.root.kind { Some(&row[index]) } else { None }
     }
@@ -122,7 +123,8 @@ impl Program {
         self.eval_checked(row, Value::eq)
     }
 
-    /// Evaluates the expression. `is_same` compares the result with that under standard SQL's NULL rules, for a warning.
+    /// Evaluates the expression, and warns once if standard SQL's NULL rules would give a different result than ksqlDB's. `is_same`
+    /// compares the two results.
     fn eval_checked(&self, row: &[Value], is_same: fn(&Value, &Value) -> bool) -> Value {
         let mut frame = Frame::default();
         let value = self.root.eval(row, &mut frame);
@@ -172,7 +174,7 @@ pub(crate) fn log(host: &dyn Host, message: String) {
     host.log(ProcessingError { kind: ProcessingErrorKind::Processing, message, topic: None });
 }
 
-/// The value of an expression that depends on no row, clock or random number, and does not fail.
+/// Evaluates a constant expression. Returns `None` if it depends on a row, the clock or a random number, or if evaluation fails.
 pub(crate) fn constant(expr: &Expr, host: &Arc<dyn Host>) -> Option<Value> {
     let varies = |expr: &Expr| match &expr.op {
         Op::Call(name) => {
@@ -274,7 +276,7 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
 }
 
 impl Frame {
-    /// The result of a comparison with NULL.
+    /// Returns the result of a comparison with NULL: unknown (`None`) under standard SQL rules, and otherwise false.
     fn unknown(&mut self) -> Option<bool> {
         self.has_met_null = true;
         (!self.is_standard).then_some(false)
@@ -303,7 +305,8 @@ impl Frame {
         is_exhausted
     }
 
-    /// Counts a new value against the expression size limit. Shared parts count each time, as they would once serialized.
+    /// Counts a computed value's size against the expression's size limit. Data that the value references several times is counted each
+    /// time, as it would be when serialized.
     fn charge(&mut self, value: Value) -> Value {
         self.bytes += value.byte_size();
         if self.is_exhausted() { Value::Null } else { value }

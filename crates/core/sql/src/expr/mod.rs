@@ -30,7 +30,7 @@ pub(crate) enum Op {
     Literal(Literal),
     /// A column: its position in the row, and its name for EXPLAIN.
     Column(usize, String),
-    /// A position among the parameters of the enclosing lambdas, the outermost first.
+    /// A reference to a lambda parameter, by its index among the parameters of all enclosing lambdas, outermost first.
     Variable(usize),
     Field(usize),
     Subscript,
@@ -96,7 +96,8 @@ impl Expr {
         self.as_column().into_iter().chain(self.args.iter().flat_map(Expr::columns)).collect()
     }
 
-    /// Replaces the topmost expressions for which `replace` returns one.
+    /// Copies the expression, calling `replace` on each subexpression from the root down. If `replace` returns a replacement, that is
+    /// used and is not searched further.
     pub fn rewrite<E>(&self, replace: &mut impl FnMut(&Expr) -> Result<Option<Expr>, E>) -> Result<Expr, E> {
         if let Some(replacement) = replace(self)? {
             return Ok(replacement);
@@ -116,7 +117,7 @@ impl Expr {
         self.rewrite(&mut replace).ok()
     }
 
-    /// The operands of an AND, or the expression itself.
+    /// Splits the expression into the operands of its top-level ANDs. Any other expression is returned as the only item.
     pub fn conjuncts(&self) -> Vec<&Expr> {
         if self.op == Op::And { self.args.iter().flat_map(Expr::conjuncts).collect() } else { vec![self] }
     }

@@ -32,7 +32,7 @@ pub(crate) enum Origin {
     Window,
     /// A synthetic key column, for a join whose result key is not a column of either side.
     JoinKey,
-    /// A bound of the query's own window, which exists only after the aggregation.
+    /// The column is the start or end of the query's own window, which is available only after the aggregation.
     QueryWindow,
 }
 
@@ -50,10 +50,11 @@ pub(crate) struct Scope {
     pub entries: Vec<Entry>,
     /// The aliases of the sources.
     pub sources: Vec<String>,
-    /// The columns of JOIN … USING, to which an unqualified name resolves. A later one hides an earlier one.
+    /// The join columns of JOIN … USING clauses, to which unqualified column names resolve. If several have the same name, the last one
+    /// is used.
     pub merged: Vec<Entry>,
-    /// Whether the scope has columns inferred from records. Their names are in upper case regardless of the records' spelling, and their
-    /// times are strings.
+    /// Whether the scope has columns that were inferred from records instead of declared. Such columns have upper-case names regardless
+    /// of the spelling in the records, and hold dates and times as strings.
     pub has_inferred_columns: bool,
 }
 

@@ -39,7 +39,7 @@ pub(crate) fn read(
     Ok(())
 }
 
-/// The first field, and the text after its delimiter if there is one.
+/// Splits off the first field of a delimited record. Returns it with the remaining text, which is `None` after the last field.
 fn split_field(text: &str, delimiter: char) -> Result<(Cow<'_, str>, Option<&str>), ValueError> {
     let Some(quoted) = text.strip_prefix('"') else {
         return Ok(text

@@ -1,4 +1,5 @@
-//! The format of rows in stores, changelogs and repartition topics: for each value a tag, then its bytes. It needs no schema.
+//! The schemaless binary format of SQL rows in state stores, changelogs and repartition topics. Each value is written as a type tag
+//! followed by its bytes.
 //!
 //! Numbers and lengths are zigzag varints. Tags are never reused, because stored rows outlive upgrades.
 

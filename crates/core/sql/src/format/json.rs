@@ -1,4 +1,5 @@
-//! The format JSON. It is read straight into rows; scalars are taken as text, so that decimals keep their digits.
+//! The JSON format for keys and values. JSON is decoded directly into SQL rows. Scalars are converted from their original text, so that
+//! decimals lose no digits.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -27,7 +28,8 @@ pub enum JsonStyle {
     Result,
 }
 
-/// Reads a value of a type. Numbers may be strings, and dates and times numbers or text. Any JSON is a STRING, as its text.
+/// Parses JSON text as a value of the SQL type `ty`. A number may be given as a string, and a date or time as a number or a string. For
+/// STRING, any JSON value is accepted and converted to its text.
 pub fn read_json(text: &str, ty: &Type) -> Outcome {
     read(text, Seed { ty, fit: Fit::Declared })
 }
@@ -186,7 +188,7 @@ impl<'de> Visitor<'de> for Seed<'_> {
     }
 }
 
-/// Reads an object into a row, or null into an empty row.
+/// A deserializer that converts a JSON object to a row, and JSON null to an empty row.
 #[derive(Clone, Copy)]
 pub(crate) struct Fields<'a> {
     pub fields: &'a [Field],
@@ -204,8 +206,8 @@ impl Fields<'_> {
             && (self.fit != Fit::Declared || self.fields[index].ty == Type::String)
     }
 
-    /// Whether an unknown JSON member is an error. It is if inferred types are checked strictly and the query reads every field, as
-    /// `SELECT *` does.
+    /// Whether an unknown JSON member is an error. This is the case if inferred types are checked strictly and the query reads every
+    /// field, as `SELECT *` does.
     pub fn refuses_unknown(&self) -> bool {
         self.fit == Fit::Strict && self.wanted.iter().take(self.fields.len()).all(|it| *it)
     }

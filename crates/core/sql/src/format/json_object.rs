@@ -1,4 +1,4 @@
-//! A fast reader for the usual JSON record: an object of which only scalar members are needed.
+//! A fast JSON reader for the common case: the record is an object, and the query needs only its scalar fields.
 //!
 //! The fast reader scans plain strings and numbers itself, and lets `serde_json` skip other values. It returns `None` for an invalid or
 //! unusual record, which is then parsed with [`Fields`].
@@ -39,7 +39,8 @@ impl Member {
         Member { pattern: quoted.as_bytes().chunks(8).map(word).collect(), length: quoted.len(), is_skipped }
     }
 
-    /// Whether the bytes begin with the member's name, ignoring case. A match within the record's last 8 bytes can be missed.
+    /// Whether `bytes` begins with the name of this JSON object member, ignoring case. The comparison reads 8 bytes at a time, so it can
+    /// miss a match in the record's last 8 bytes.
     fn is_at(&self, bytes: &[u8]) -> bool {
         let (words, _) = bytes.as_chunks();
         words.len() >= self.pattern.len()
@@ -195,7 +196,7 @@ impl<'a> Scanner<'a> {
         content
     }
 
-    /// The number of digits, and their value if there are at most [`MAX_DIGITS`].
+    /// Consumes a sequence of digits, and returns their count and numeric value. The value is valid only for up to [`MAX_DIGITS`] digits.
     #[inline(always)]
     fn digits(&mut self) -> Option<(usize, i64)> {
         let start = self.position;
@@ -207,7 +208,7 @@ impl<'a> Scanner<'a> {
         (self.position > start).then_some((self.position - start, value))
     }
 
-    /// A number without an exponent.
+    /// Parses a JSON number. Returns `None` if it is malformed or has an exponent.
     #[inline(always)]
     fn plain_number(&mut self) -> Option<Kind> {
         let sign = if self.consume(b'-').is_some() { -1 } else { 1 };

@@ -76,7 +76,7 @@ impl Format {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FormatSpec {
     pub format: Format,
-    /// Whether the only column is written alone, and not as the field of a record.
+    /// Whether a key or value with a single column is serialized as a bare value, instead of as a record with one field.
     pub unwrapped: bool,
     pub delimiter: char,
     /// The registry id of the schema with which records are written.
@@ -159,7 +159,7 @@ pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<us
     }
 }
 
-/// Converts a scalar of a record with a schema to the type of its column.
+/// Converts a scalar value, decoded according to the record's schema, to the SQL type `ty` of its column.
 fn adapt(value: Value, ty: &Type) -> Outcome {
     match (&value, ty, value.as_i64()) {
         (Value::Null, ..)
@@ -186,7 +186,7 @@ fn adapt(value: Value, ty: &Type) -> Outcome {
     }
 }
 
-/// The value of an integer type, or the date or time that a number represents.
+/// Converts an integer to a SQL value of type `ty`: INTEGER, BIGINT, DATE, TIME or TIMESTAMP. Fails if it is out of range for that type.
 fn from_number(number: i64, ty: &Type) -> Outcome {
     let value = match ty {
         Type::Integer => i32::try_from(number).ok().map(Value::Integer),

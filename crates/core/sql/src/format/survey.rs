@@ -7,7 +7,8 @@ use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use crate::limits::MAX_TYPE_DEPTH;
 use crate::types::{Field, Type};
 
-/// An object with more distinct members in the sample is taken for a map with data as its keys, and kept as text.
+/// The maximum number of distinct field names in a sampled JSON object. An object with more is assumed to be a map with arbitrary keys,
+/// and is kept as JSON text instead of becoming a struct.
 const MAX_SAMPLED_FIELDS: usize = 500;
 
 /// Selects a small subset of a topic's record values that gives the same inferred columns as the whole topic.
@@ -30,7 +31,8 @@ impl TypeSurvey {
         self.add(value.strip_prefix("\u{feff}".as_bytes()).unwrap_or(value)) == Some(true)
     }
 
-    /// Widens the type to hold a value, and returns whether it changed; `None` if the value is not a JSON object.
+    /// Widens the inferred SQL type so that it also fits this sampled record value. Returns whether the type changed, or `None` if the
+    /// value is not a JSON object.
     pub(crate) fn add(&mut self, value: &[u8]) -> Option<bool> {
         let mut has_changed = false;
         let mut parser = serde_json::Deserializer::from_slice(value);
@@ -61,7 +63,7 @@ fn unknown_as_string(ty: Type) -> Type {
     }
 }
 
-/// Widens a type to hold the next JSON value. STRING holds any JSON.
+/// Infers a SQL type from sampled JSON by widening the type until it can hold the next value. STRING can hold any JSON value.
 struct Widener<'a> {
     ty: &'a mut Type,
     depth: usize,

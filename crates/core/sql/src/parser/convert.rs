@@ -56,7 +56,8 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
     Ok(converted)
 }
 
-/// `sqlparser` reads `a IS DISTINCT FROM b AND c` as `a IS DISTINCT FROM (b AND c)`. This moves the comparison down to `b`.
+/// Corrects the precedence of IS DISTINCT FROM. `sqlparser` reads `a IS DISTINCT FROM b AND c` as `a IS DISTINCT FROM (b AND c)`; this
+/// rewrites it to `(a IS DISTINCT FROM b) AND c`.
 fn distinct(mut compared: Expr, original: &sql::Expr, negated: bool) -> Expr {
     let (sql::Expr::IsDistinctFrom(_, original) | sql::Expr::IsNotDistinctFrom(_, original)) = original
     else {
@@ -73,7 +74,7 @@ fn distinct(mut compared: Expr, original: &sql::Expr, negated: bool) -> Expr {
     right
 }
 
-/// The operands of `a AND b AND c`.
+/// Flattens a chain of one operator, such as `a AND b AND c`, into a list of its operands.
 fn chain<'a>(mut expr: &'a sql::Expr, operator: &BinaryOperator) -> Vec<&'a sql::Expr> {
     let mut operands = Vec::new();
     while let sql::Expr::BinaryOp { left, op, right } = expr

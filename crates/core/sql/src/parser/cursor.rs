@@ -237,7 +237,7 @@ impl Cursor<'_, '_> {
         Ok(items)
     }
 
-    /// Zero or more items with commas between them, and the token that ends them.
+    /// Parses a possibly empty comma-separated list, and then the closing token `end`.
     pub fn list_until<T>(&mut self, end: &Token, item: impl FnMut(&mut Self) -> Result<T>) -> Result<Vec<T>> {
         let items = if self.peek(0) == end { Vec::new() } else { self.list(item)? };
         if self.take_token(end) { Ok(items) } else { Err(self.expected(&format!("',' or '{end}'"))) }
@@ -253,7 +253,7 @@ impl Cursor<'_, '_> {
         convert::expr(self.subexpr(0)?).map_err(|error| error.or_at(start))
     }
 
-    /// An expression of `sqlparser` whose operators bind tighter than `precedence`.
+    /// Parses an expression with `sqlparser`, consuming only operators that bind tighter than `precedence`.
     pub fn subexpr(&mut self, precedence: u8) -> Result<sqlparser::ast::Expr> {
         self.parser.parse_subexpr(precedence).map_err(|error| self.error(error))
     }

@@ -1,4 +1,5 @@
-//! The dialect: which operators exist, and the operands that standard SQL lacks (`->`, lambdas, constructors, nested types).
+//! The SQL dialect for the parser. It defines the supported operators, and parses expressions that standard SQL lacks (`->`, lambdas,
+//! constructors, nested types).
 //!
 //! The dialect parses every expression operand itself, so that `sqlparser` never backtracks, which can take exponential time.
 
@@ -25,18 +26,21 @@ pub(super) struct StreamDialect {
     pub types: Arc<BTreeMap<String, Type>>,
 }
 
-/// Markers for the operands that [`Expr`] has no variant for. Each operand is encoded as a prefixed tuple, with its marker as the
-/// prefix's quote character.
+/// Tags for the SQL constructs that [`Expr`] has no variant for. Each such construct is stored as a tuple expression with a text prefix,
+/// and the prefix's quote character holds the tag.
 pub(super) mod form {
-    /// Marks a function call. The tuple's prefix is the function name.
+    /// The tag that identifies a function call in the syntax tree. The call is stored as a tuple expression with a text prefix, which
+    /// holds the function name.
     pub const CALL: char = '(';
-    /// Marks a struct field access. The tuple's prefix is the field name.
+    /// The tag that identifies a struct field access in the syntax tree. The access is stored as a tuple expression with a text prefix,
+    /// which holds the field name.
     pub const FIELD: char = '>';
     pub const SUBSCRIPT: char = '[';
-    /// Marks a CAST. The tuple's prefix is the target type as JSON.
+    /// The tag that identifies a CAST in the syntax tree. The cast is stored as a tuple expression with a text prefix, which holds the
+    /// target type as JSON.
     pub const CAST: char = ':';
-    /// The tag for an INTERVAL literal, which the parser represents as a prefixed tuple. The prefix holds its months and milliseconds as
-    /// JSON.
+    /// The tag that identifies an INTERVAL literal in the syntax tree. The literal is stored as a tuple expression with a text prefix,
+    /// which holds the interval's months and milliseconds as JSON.
     pub const INTERVAL: char = 'i';
     /// The tag that identifies a CASE expression in the parser's intermediate tree. Its arguments are the WHEN, THEN and ELSE
     /// expressions.

@@ -74,7 +74,7 @@ fn parse_with<T>(
     Ok(parsed)
 }
 
-/// The tokens without white space and comments, ending in an EOF that has a position.
+/// Splits SQL text into tokens, dropping whitespace and comments. Appends an EOF token with a position in the text.
 fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
     let found = Tokenizer::new(dialect, text).tokenize_with_location().map_err(|error| {
         let position =

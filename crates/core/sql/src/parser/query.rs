@@ -209,7 +209,7 @@ impl Cursor<'_, '_> {
         self.expect_token(&Token::RParen).map(|()| window)
     }
 
-    /// The list of GROUP BY or PARTITION BY, which may be in parentheses as a whole.
+    /// Parses the expressions after GROUP BY or PARTITION BY. The whole list may be in parentheses.
     fn keys(&mut self) -> Result<Vec<Expr>> {
         if self.is("GROUPING SETS") {
             return Err(self.unsupported("GROUPING SETS"));

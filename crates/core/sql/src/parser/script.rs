@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use crate::error::{Error, Result, suggestion};
 use crate::limits::MAX_STATEMENT_BYTES;
 
-/// The pieces of a text with their offsets: a quoted text, a comment, or one other character. The flag marks comments and spaces.
+/// Splits SQL text into quoted strings, comments and single other characters. Yields each piece's offset, its text, and whether it is a
+/// comment or whitespace.
 fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
     let mut offset = 0;
     std::iter::from_fn(move || {

@@ -36,7 +36,7 @@ pub(super) fn cast_to(ty: &Type, span: Span, value: Expr) -> Expr {
     node(form::CAST, serde_json::to_string(ty).expect("a type is JSON"), span, vec![value])
 }
 
-/// The months and the milliseconds of a text such as `1 day 12 hours`.
+/// Parses an interval such as `1 day 12 hours` into a number of months and a number of milliseconds.
 fn parse_interval(text: &str) -> Option<(i64, i64)> {
     let words: Vec<&str> = text.split_whitespace().collect();
     words.first()?;

@@ -1,4 +1,4 @@
-//! All statements but SELECT.
+//! Parses all SQL statements other than SELECT.
 
 use sqlparser::tokenizer::Token;
 

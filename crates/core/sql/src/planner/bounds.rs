@@ -65,7 +65,8 @@ impl Bounds {
     }
 }
 
-/// The values that a column can have where a condition is true, sorted, if they can be listed.
+/// Derives from a condition the sorted list of values that a column can have in matching rows. Returns `None` if the condition does not
+/// restrict the column to a list.
 fn values(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> Option<Vec<Value>> {
     let of = |part: &Expr| values(part, column, host);
     let mut found = match (&condition.op, &condition.args[..]) {

@@ -183,7 +183,8 @@ impl Flow {
 
 /// The condition of a join.
 struct JoinPredicates {
-    /// Pairs of a left and a right expression that must be equal, over the joined row.
+    /// The join's equality conditions, as pairs of a left-side and a right-side expression. Their column positions refer to the joined
+    /// row.
     pairs: Vec<(Expr, Expr)>,
     rest: Vec<Expr>,
 }
@@ -404,7 +405,7 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Chooses the method of a continuous join, and brings both sides into the same partitions.
+    /// Chooses the join method for a continuous query, and repartitions the inputs as needed to co-partition them.
     fn align(
         &self,
         left: &mut Flow,

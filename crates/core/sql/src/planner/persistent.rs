@@ -53,7 +53,8 @@ impl Planner<'_> {
     }
 }
 
-/// Gives the query `new` the identity of the query that it replaces, and the old properties that it does not set itself.
+/// Builds the persistent query that replaces `old`. It has the statement and plan of `new`, but keeps the id of `old` and any properties
+/// that `new` does not set.
 pub(super) fn replacement(old: &PersistentQuery, mut new: PersistentQuery) -> Result<PersistentQuery> {
     check_upgrade(&old.plan.pipeline, &new.plan.pipeline)?;
     new.plan.options.has_replaced_filter |=

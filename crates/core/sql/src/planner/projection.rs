@@ -38,7 +38,8 @@ impl Namer<'_> {
         if has_prefix { format!("{}_{}", entry.source, entry.name) } else { entry.name.clone() }
     }
 
-    /// The result column name of a SELECT item. A column of JOIN … USING needs no source prefix.
+    /// Derives the result column name for a SELECT item. A column listed in JOIN … USING keeps its plain name, without the stream or
+    /// table as a prefix.
     fn selected(&mut self, written: &ast::Expr, typed: &Expr) -> String {
         match &written.kind {
             ast::ExprKind::Column { source: None, name }

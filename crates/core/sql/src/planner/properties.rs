@@ -20,7 +20,7 @@ const NAMES: &[&str] = &[
     "KEY_PROTOBUF_NULLABLE_REPRESENTATION", "VALUE_PROTOBUF_NULLABLE_REPRESENTATION",
 ];
 
-/// The properties of a CREATE, whose names are known and unique.
+/// The properties in a CREATE statement's WITH clause, already checked for unknown and duplicate names.
 #[derive(Clone, Copy)]
 pub(super) struct WithClause<'a>(&'a [(Name, Literal)]);
 
@@ -99,7 +99,8 @@ impl<'a> WithClause<'a> {
         parse_format(&text).map(Some).map_err(|message| self.error(name, message))
     }
 
-    /// Sets the options of a format, other than its wrapping.
+    /// Applies the WITH clause's options for the key or value format, such as the delimiter, to `spec`. The wrapping of single values is
+    /// handled separately.
     pub fn options(self, part: Part, mut spec: FormatSpec) -> Result<FormatSpec> {
         let format = spec.format;
         let named = |name: String, applies: bool| match self.text(&name) {
@@ -186,7 +187,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether values with one column are unwrapped, if the statement or the session says so.
+    /// Whether a record value with a single column is serialized as that bare column instead of as an object. The statement's
+    /// WRAP_SINGLE_VALUE decides, or else the session's `ksql.persistence.wrap.single.values`.
     pub(super) fn unwraps_values(&self, with: WithClause<'_>) -> Result<bool> {
         let default = self
             .properties

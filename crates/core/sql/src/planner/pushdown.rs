@@ -30,7 +30,8 @@ pub(super) fn push_down(pipeline: &mut Pipeline, filter: &Expr) {
     }
 }
 
-/// Pushes a table's own WHERE conditions into its steps. `columns` are the positions of its columns in the joined row.
+/// Pushes down the WHERE conditions that refer only to one joined table, so that they filter its rows before they are stored. `columns`
+/// are the positions of that table's columns in the joined row.
 fn restrict(steps: &mut [Step], columns: Range<usize>, filter: &Expr) {
     if let Some(condition) = own_conditions(columns, filter)
         && let Some(step) = steps.iter_mut().find(|step| **step == Step::ToTable)

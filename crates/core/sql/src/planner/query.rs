@@ -34,7 +34,8 @@ pub(super) struct QueryBody {
     pub filter: Option<Expr>,
 }
 
-/// The provisional column position for the bounds of a query's own window, until the aggregation assigns the real positions.
+/// A temporary column index for the window start and end of a windowed query. It is replaced with the real indexes when the aggregation
+/// is planned.
 const QUERY_WINDOW: usize = usize::MAX - 1;
 
 /// Defines the columns WINDOWSTART and WINDOWEND, at the row positions `index` and `index + 1`.
@@ -425,7 +426,8 @@ pub(super) fn finish(mut pipeline: Pipeline, columns: Vec<Expr>) -> Pipeline {
                 exprs.iter().collect()
             }
             Step::Repartition { keys, .. } => keys.iter().flatten().collect(),
-            // Building a table marks no columns as used: its filter condition, if any, is repeated in the later filter step.
+            // These steps add no columns to those that the query must read: any condition that filters the table also appears in the
+            // later filter step.
             Step::ToTable | Step::ToFilteredTable(_) => Vec::new(),
             Step::Join(join) => {
                 read.extend(

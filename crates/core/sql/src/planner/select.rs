@@ -1,4 +1,5 @@
-//! Queries whose rows go to a client: push queries, and history queries, of which a pull query is the simplest.
+//! Plans the SELECT queries whose rows are returned to a client: push queries, and history queries, which read the existing records and
+//! then finish. A pull query is the simplest history query.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -17,7 +18,7 @@ use crate::types::{Field, Type};
 #[derive(Clone, Debug)]
 pub struct Select {
     pub columns: Vec<Field>,
-    /// The positions of the columns that are the key.
+    /// The positions of the key columns.
     pub key_columns: Vec<usize>,
     /// Whether the query has EMIT, and so runs until it is closed or reaches its LIMIT.
     pub is_push: bool,
@@ -36,7 +37,8 @@ pub struct Select {
     /// For each source, in input order: its UNION branches if it is a subquery.
     pub(crate) subqueries: Vec<Option<Vec<Select>>>,
     pub(crate) is_provisional: bool,
-    /// For each result column, the part of the record key from which its value is taken when the record is a tombstone, if any.
+    /// For each result column that comes from the record key: which key column or window bound it is. Used to fill in the result row for
+    /// a tombstone.
     pub(crate) key_parts: Vec<Option<KeyPart>>,
     pub(crate) is_windowed: bool,
 }
@@ -58,14 +60,15 @@ pub struct Input {
 }
 
 impl Select {
-    /// Returns a copy of this query over existing records that fails with [`ErrorKind::Misfit`](crate::ErrorKind::Misfit) if a record
-    /// could change the columns inferred so far.
+    /// Returns a copy of this query for use while its columns are only provisionally inferred. The copy fails with
+    /// [`ErrorKind::Misfit`](crate::ErrorKind::Misfit) at a record that could change those columns.
     #[must_use]
     pub fn provisional(&self) -> Select {
         Select { is_provisional: true, ..self.clone() }
     }
 
-    /// Whether the query has windows that a later record closes, so that its result depends on the order of its partitions' records.
+    /// Whether the query has a windowed aggregation or a stream-stream join. Later records close such windows, so the result depends on
+    /// the order in which records from different partitions are processed.
     pub fn closes_windows(&self) -> bool {
         self.pipeline.steps.iter().any(|step| match step {
             Step::Aggregate(aggregate) => aggregate.window.is_some(),

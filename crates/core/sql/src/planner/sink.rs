@@ -162,8 +162,8 @@ impl Planner<'_> {
         })
     }
 
-    /// The sink's key or value format. It defaults to that of the first source that has one, with its delimiter and NULL
-    /// representation.
+    /// Chooses the key or value format of a query's output. By default, the format, delimiter and NULL representation are inherited from
+    /// the first source that has a format.
     fn sink_format(
         &self,
         with: WithClause<'_>,
@@ -202,7 +202,8 @@ impl Planner<'_> {
         Ok(spec)
     }
 
-    /// The key or value schema to register for a sink. If the statement names a schema instead, that must be able to hold the columns.
+    /// Derives the key or value schema to register for a query's output topic. If the statement names an existing schema instead, checks
+    /// that this schema can represent the output columns.
     fn sink_schema(
         &self,
         sink: &Source,

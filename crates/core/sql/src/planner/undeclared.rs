@@ -1,4 +1,5 @@
-//! Sources that are neither in the catalog nor inferred from a topic: subqueries and the processing log.
+//! Plans subqueries and the processing log as inputs of a SQL query. Unlike other inputs, they are neither declared in the catalog nor
+//! inferred from a topic.
 
 use headwater_topology::Part;
 
@@ -10,7 +11,7 @@ use crate::plan::Step;
 use crate::source::Source;
 use crate::types::{Field, Type};
 
-/// The name of the stream on the processing log, unless the catalog has a stream of this name.
+/// The name of the built-in stream that reads the processing log topic. A user-defined stream with this name takes precedence.
 pub const PROCESSING_LOG: &str = "KSQL_PROCESSING_LOG";
 
 /// Defines the built-in SQL stream [`PROCESSING_LOG`], which reads the queries' record processing errors from `topic`.

@@ -87,7 +87,7 @@ impl RecordReader {
     }
 }
 
-/// The likely format of a key or value, and its content as text.
+/// Guesses the serialization format of a key or value. Returns the format's name and the content as text.
 pub fn describe_bytes(topic: &str, part: Part, bytes: &[u8], host: &Arc<dyn Host>) -> (&'static str, String) {
     let by_schema = || {
         let schema = host.schema(&subject(topic, part), Frame::read(None, bytes).ok()?.id).ok()??;

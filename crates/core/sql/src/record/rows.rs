@@ -70,8 +70,8 @@ impl RowReader {
         self
     }
 
-    /// Configures the reader for a source's record values: `used` marks the needed columns, and rows get room for the columns appended
-    /// later.
+    /// Configures the reader for the record values of a stream or table. `used` marks the columns that the query needs. Rows are
+    /// allocated with room for columns that are appended later, such as ROWTIME.
     pub fn for_source(self, used: &[bool]) -> RowReader {
         RowReader {
             wanted: used.to_vec(),

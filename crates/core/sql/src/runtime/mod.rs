@@ -36,7 +36,8 @@ pub struct ResultRow {
 /// and, unless the query has ended, calls [`Run::advance`] again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// The caller must feed the records of this index in [`Select::inputs`]. A query with a LIMIT can request a table's records twice.
+    /// The caller must supply the records of the input with this index in [`Select::inputs`]. A query with a LIMIT can request a table's
+    /// records twice.
     Read(usize),
     Continue,
     End,

@@ -169,7 +169,8 @@ impl Push {
         }
     }
 
-    /// Reports an unusable record with its real partition, because the task reads all partitions as partition 0.
+    /// Reports a record that the query cannot process. Its real partition is filled in first, because a push query passes all records to
+    /// its task as partition 0.
     fn report(&self, mut unusable: UnusableRecord) -> Result<()> {
         unusable.record.partition = self.partition.load(Ordering::Relaxed);
         report(&*self.host, &unusable)
@@ -192,7 +193,7 @@ impl Push {
         Ok(())
     }
 
-    /// The task that reads a topic, and the index of that input.
+    /// Finds the task that reads `topic`. Returns the task's index, and the topic's index among that task's inputs.
     fn reader(&self, topic: &str) -> (usize, usize) {
         let mut parts = self.topology.subtopologies().iter().enumerate();
         let found =

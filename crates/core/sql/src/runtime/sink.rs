@@ -16,7 +16,8 @@ use crate::source::{KeyWindow, Source};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 
-/// The broker's limits on produced records. A rejected record would fail its whole transaction, again after each restart.
+/// The broker's limits on produced records. They are checked before producing, because a record that the broker rejects would fail its
+/// whole transaction, and would do so again after each restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteLimits {
     /// The maximum size of a record's key, value and headers in the sink topic.
@@ -135,7 +136,7 @@ impl SinkWriter {
     }
 }
 
-/// The format of already serialized keys. Their window suffix is excluded from partitioning.
+/// A pass-through format for keys that are already serialized. A windowed key's window suffix is ignored when its partition is chosen.
 struct SerializedKey {
     window_bytes: usize,
 }
@@ -175,7 +176,7 @@ impl TableStore {
         self.sink.window.is_some()
     }
 
-    /// The store's key for the values of the table's key columns. Its hash gives the partition.
+    /// Serializes the values of the table's key columns into a state store key. The hash of that key determines the partition.
     pub fn key(&self, columns: &[Value]) -> Result<Vec<u8>, String> {
         self.spec.encode_key::<Row>(&columns.to_vec()).map_err(|error| error.to_string())
     }

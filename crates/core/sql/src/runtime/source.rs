@@ -59,7 +59,7 @@ impl Format<Row> for TopicFormat {
     }
 }
 
-/// The format of keys that are a [`Row`], or with a window a `Windowed<Row>`.
+/// Builds the serialization format for a source's keys. A key is a [`Row`], or a `Windowed<Row>` if `window` is given.
 pub(super) fn key_format(format: impl Format<Row>, window: Option<KeyWindow>) -> AnyFormat {
     match window.map(KeyWindow::size_ms) {
         None => AnyFormat::new::<Row>(format),

@@ -34,7 +34,7 @@ use crate::temporal::DAY_MS;
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 
-/// A persistent query that is ready for the Streams library.
+/// A persistent SQL query compiled to a topology that the Streams library can run.
 pub struct Built {
     pub topology: Topology,
     /// The store for pull queries. `None` if they must read the topic instead: for a stream, and for a table whose store contains
@@ -149,7 +149,7 @@ pub(super) struct Rows {
     flow: Flow,
     is_table: bool,
     is_windowed: bool,
-    /// The state store from which `steps` compute the table's rows.
+    /// The name of the table's underlying state store, if any. Applying `steps` to the store's entries gives the table's rows.
     store: Option<String>,
     steps: Vec<Arc<TableStep>>,
 }
@@ -178,7 +178,8 @@ pub(super) struct Builder {
     names: usize,
     plan: Options,
     limits: WriteLimits,
-    /// Whether a source's timestamps are written to a state store. A timestamp far in the future would also close all windows.
+    /// Whether the query writes source timestamps to a state store, in which case they are checked against `limits`. The check also keeps
+    /// a far-future timestamp from closing all windows.
     stores_timestamps: bool,
 }
 
@@ -415,7 +416,8 @@ impl Builder {
         Ok(Rows::stream(flow, window.is_some()))
     }
 
-    /// Builds the two inputs of a join. If the result depends on arrival order, they are aligned by time after a repartition.
+    /// Builds the two input streams of a join. If the join's result depends on arrival order, repartitioned inputs are put back into
+    /// timestamp order.
     fn join_inputs(&mut self, left: &Rows, join: &Join) -> Result<[Flow; 2]> {
         let is_lookup = join.method == JoinMethod::StreamTable;
         // In a stream-table join, defer the table's last step, which writes its state store, until after both inputs are ordered by

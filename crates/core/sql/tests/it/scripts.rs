@@ -1,4 +1,4 @@
-//! The scripts in `testdata`: statements, and what they print.
+//! Runs the SQL scripts in `testdata`, which contain statements and their expected output.
 //!
 //! After each command the new records of all sinks, the new rows of push queries and the new entries of the processing log are shown.
 //! Besides SQL there are commands in lower case, one a line:

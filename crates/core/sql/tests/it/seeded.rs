@@ -1,4 +1,4 @@
-//! Generated and extreme statements: each is planned and run, or refused, without a panic.
+//! Tests with generated and extreme SQL statements. Each must either be planned and run or be rejected, without a panic.
 
 use headwater_sql::limits::{
     MAX_EXPRESSION_DEPTH, MAX_NESTING, MAX_OPERATORS, MAX_STATEMENT_BYTES, MAX_TYPE_DEPTH,

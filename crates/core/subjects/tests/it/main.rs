@@ -27,7 +27,8 @@ impl Logged {
         Ok(decision.response)
     }
 
-    /// The state of a new instance after compaction has kept only the last record of each key, and no tombstone.
+    /// Returns the state that a new registry instance would load after `_schemas` is fully compacted: only the last record of each key
+    /// remains, and no tombstones.
     fn compacted(&self) -> Self {
         let mut compacted = Self::default();
         for (index, record) in self.log.iter().enumerate() {

@@ -1,4 +1,5 @@
-//! A log object that consists of zstd frames, each of which has the same number of the segment's bytes (`VariableSizeChunkIndex`).
+//! The chunk index of a compressed remote segment. The segment is split into chunks of equal uncompressed size, each stored as one zstd
+//! frame (`VariableSizeChunkIndex`).
 
 use std::ops::Range;
 
@@ -26,8 +27,9 @@ fn take_number(input: &mut &[u8], width: usize) -> Option<u32> {
 }
 
 impl Chunks {
-    /// Decodes the compressed sizes (`ChunkSizesBinaryCodec`): their count, a base and a width, the difference of each size but the last
-    /// from the base, and the last size.
+    /// Decodes the compressed sizes of a remote segment's chunks (`ChunkSizesBinaryCodec`). The encoding has the chunk count, a base
+    /// size, and the byte width of a delta. Then follows each size as a delta from the base, except for the last size, which is stored in
+    /// full.
     pub(super) fn parse(sizes: &str, chunk_bytes: u64, segment_bytes: u64) -> Option<Self> {
         let count = (chunk_bytes > 0).then(|| segment_bytes.div_ceil(chunk_bytes));
         let count = count.filter(|count| *count <= MAX_CHUNKS)? as usize;

@@ -11,13 +11,14 @@ use super::LayoutError;
 use super::chunks::Chunks;
 use crate::segment::RemoteSegment;
 
-/// The unit in which the plugin downloads and caches a segment that Headwater wrote; the size that Aiven recommends.
+/// The chunk size declared for segments that Headwater uploads. Aiven's tiered storage plugin downloads and caches them in chunks of this
+/// size, which is the one that Aiven recommends.
 const CHUNK_BYTES: u64 = 4 << 20;
 /// The names of a remote segment's indexes, in the order in which they are stored in its index object. Only the transaction index is
 /// optional.
 const INDEX_NAMES: [&str; 5] = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"];
 
-/// The objects that accompany a segment's log object.
+/// The encoded indexes and manifest that are uploaded to the object store along with a segment's log data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EncodedObjects {
     pub indexes: Vec<u8>,
@@ -68,11 +69,12 @@ pub fn encode_objects(segment: &RemoteSegment, indexes: &SegmentIndexes) -> Enco
     EncodedObjects { indexes, manifest: manifest.into_bytes() }
 }
 
-/// Where a segment's batches and indexes are in its objects.
+/// A remote segment's manifest, which says where its batches and indexes are within its objects in the object store.
 #[derive(Clone, Debug)]
 pub struct Manifest {
     segment_bytes: u64,
-    /// `None` if the log object is not compressed. The indexes never are.
+    /// The layout of the compressed chunks in the remote segment's log object; `None` if that object is not compressed. The segment's
+    /// indexes are never compressed.
     chunks: Option<Chunks>,
     indexes: [Range<u64>; 5],
 }
@@ -122,7 +124,7 @@ impl Manifest {
         Ok(Self { segment_bytes, chunks, indexes })
     }
 
-    /// The size of the indexes object.
+    /// The size in bytes of the object in remote storage that holds the segment's indexes.
     #[must_use]
     pub fn indexes_bytes(&self) -> u64 {
         self.indexes[4].end

@@ -27,7 +27,7 @@ pub enum ObjectKind {
 impl ObjectKind {
     pub const ALL: [Self; 3] = [Self::Log, Self::Indexes, Self::Manifest];
 
-    /// The end of the object's key.
+    /// The file extension in the object key for this kind of remote object.
     #[must_use]
     pub fn suffix(self) -> &'static str {
         match self {
@@ -38,7 +38,7 @@ impl ObjectKind {
     }
 }
 
-/// Why an object cannot be decoded.
+/// Why an object from tiered storage cannot be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LayoutError {
     #[error("it is not valid JSON")]

@@ -45,7 +45,7 @@ pub fn advance(catalog: &mut Catalog, segment: &RemoteSegment, state: SegmentSta
     catalog.apply(&state_changed(segment, state, NodeId(1), 600));
 }
 
-/// A catalog in which these copies have finished.
+/// Builds a catalog of remote segments in which each of `segments` is marked as fully copied.
 pub fn catalog_of(segments: &[RemoteSegment]) -> Catalog {
     let mut catalog = Catalog::default();
     for segment in segments {

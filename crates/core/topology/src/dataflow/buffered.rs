@@ -9,8 +9,8 @@ use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Headers, Origin, Value};
 use crate::store::StoreSpec;
 
-/// A marker in a serialized buffered update: it replaces the `old` value's length if that value equals the `prior` value, so the bytes
-/// are stored once.
+/// A special length in a serialized buffered update. It means that the update's old value equals the key's value before buffering began
+/// (`prior`), so those bytes are stored only once.
 const SAME_AS_PRIOR: [u8; 4] = (-2_i32).to_be_bytes();
 
 pub(crate) struct Buffered {
@@ -100,7 +100,7 @@ impl Buffered {
 /// The updates that a suppression holds back in one task.
 #[derive(Default)]
 pub(crate) struct SuppressBuffer {
-    /// The buffer time and the update of each serialized key.
+    /// The suppressed update of each serialized key, with the timestamp by which the buffer orders it.
     pub entries: BTreeMap<Vec<u8>, (i64, Buffered)>,
     pub by_time: BTreeSet<(i64, Vec<u8>)>,
     pub changed: BTreeSet<Vec<u8>>,

@@ -34,7 +34,7 @@ pub(crate) struct AlignmentBuffer {
 
 /// The in-memory state of one operator in one task. None of it survives a restart.
 pub(crate) struct NodeState {
-    /// The largest timestamp that the node has seen, or its watermark.
+    /// The topology node's stream time: the largest record timestamp that it has seen, or its watermark if watermarks are used.
     pub stream_time: i64,
     /// The earliest wall-clock time of the next scan for closed windows.
     pub next_emit_ms: i64,
@@ -141,7 +141,8 @@ impl Context<'_> {
         UnusableRecord { cause, record }
     }
 
-    /// Reports the input record from which `record` derives as unusable, only once even if it falls into several windows.
+    /// Reports that the input record from which `record` derives cannot be processed. It is reported only once, even if it falls into
+    /// several windows.
     pub fn report(&mut self, record: &AnyRecord, cause: Cause, reason: impl FnOnce() -> String) {
         let Some(reported) = &self.task.unusable else { return };
         let new = self.describe(record, cause, reason());
@@ -164,7 +165,8 @@ impl Context<'_> {
         refusal.aggregate.clone()
     }
 
-    /// Returns an accumulator's new aggregate, or an error that fails the task if the accumulator returned a [`Refusal`].
+    /// Checks the result of adding a record to an aggregate. Returns the new aggregate, or an error that fails the task if the
+    /// aggregation function rejected the record with a [`Refusal`].
     pub fn fail_on_refusal(&self, record: &AnyRecord, result: Option<Value>) -> Result<Option<Value>> {
         match Refusal::of(&result) {
             Some(it) => Err(Error::Processor(self.describe(record, it.cause, it.reason.clone()).to_string())),
@@ -172,7 +174,7 @@ impl Context<'_> {
         }
     }
 
-    /// Counts a record that is late or lacks a key or value.
+    /// Increments the task's dropped-records metric, for a record that is skipped because it is late or lacks a key or value.
     pub fn drop_record(&mut self) -> Result<()> {
         self.task.dropped_records += 1;
         Ok(())
@@ -319,7 +321,7 @@ impl Context<'_> {
         Ok(punctuated)
     }
 
-    /// Stores, logs and emits the dirty entries of one cache.
+    /// Writes the dirty entries of one state store's cache to the store and its changelog, and forwards them downstream.
     pub fn flush_cache(&mut self, index: usize) -> Result<()> {
         let table = self.task.stores[index].spec.emitter.map(|table| self.plan.node(table));
         let table = table.filter(|table| !table.children.is_empty());
@@ -332,7 +334,8 @@ impl Context<'_> {
         self.task.stores[index].write_through()
     }
 
-    /// Shrinks the largest caches until all fit. As in Kafka Streams, meeting one dirty entry flushes its whole cache.
+    /// Evicts entries from the task's largest store caches until their total size is within `limit`. As in Kafka Streams, evicting a
+    /// dirty entry flushes its whole cache.
     pub fn evict(&mut self, limit: usize) -> Result<()> {
         while self.task.stores.iter().map(State::cache_bytes).sum::<usize>() > limit {
             let stores = self.task.stores.iter_mut().enumerate();

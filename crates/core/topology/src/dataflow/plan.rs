@@ -78,7 +78,7 @@ pub struct InternalTopic {
 pub enum WatermarkKind {
     /// A watermark for closing windows and removing them from stores.
     Windows,
-    /// A watermark for releasing the records that wait in a [`Graph::align`](crate::graph::Graph::align).
+    /// A watermark that releases the records that [`Graph::align`](crate::graph::Graph::align) has buffered to order them by timestamp.
     Alignment,
 }
 
@@ -88,7 +88,7 @@ pub enum WatermarkKind {
 pub struct WatermarkSpec {
     /// The index of the subtopology that needs the watermarks.
     pub subtopology: usize,
-    /// The purpose of the subtopology's watermarks.
+    /// Whether the subtopology uses its watermarks to close windows or to release records that are buffered for reordering.
     pub kind: WatermarkKind,
     /// The source topics whose timestamps determine the watermark.
     pub source_topics: Vec<String>,

@@ -5,8 +5,8 @@ use crate::id::NodeId;
 /// The clock that drives a punctuation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock {
-    /// The largest timestamp that the task has processed. The first punctuation follows the first record; later ones are aligned
-    /// to the interval. It does not advance without input.
+    /// Punctuates by stream time, the largest timestamp that the task has processed, which does not advance without input. The first
+    /// punctuation follows the first record; later ones are aligned to the interval.
     StreamTime,
     /// The system's time. The first punctuation comes one interval after scheduling.
     WallClock,
@@ -93,7 +93,8 @@ impl Schedules {
         self.queues[clock as usize].0.first().map(|entry| entry.due_ms)
     }
 
-    /// The schedule that has been due longest. Its next punctuation is the first one after `time`: missed ones are skipped.
+    /// Returns the most overdue punctuation schedule, if any, and advances it to its first punctuation after `time`. Missed punctuations
+    /// are skipped.
     pub fn take_due(&mut self, clock: Clock, time: i64) -> Option<(NodeId, Schedule)> {
         self.next_due_ms(clock).filter(|due_ms| *due_ms <= time && *due_ms < i64::MAX)?;
         let queue = &mut self.queues[clock as usize];

@@ -1,4 +1,5 @@
-//! Aggregations. Their functions change the aggregate in place, so a cached aggregate is neither copied nor serialized per record.
+//! The DSL's aggregations. Aggregator functions modify the aggregate in place, so a cached aggregate is neither copied nor serialized for
+//! each record.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -99,7 +100,7 @@ impl<'a> Plan<'a> {
 pub struct GroupedStream<'a, K, V>(pub(super) Stream<'a, K, V>);
 
 impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
-    /// The number of records of each key.
+    /// Counts the records of each key.
     pub fn count(self, store: impl Into<Materialized>) -> Table<'a, K, i64> {
         Plan::count(self.0.handle).table(store.into())
     }
@@ -198,7 +199,8 @@ impl<'a, K: Data, V: Data> WindowedStream<'a, K, V> {
     }
 }
 
-/// A grouped stream in sessions (Java's `SessionWindowedKStream`). When sessions merge, the table deletes them and adds the new one.
+/// A grouped stream with session windows (Java's `SessionWindowedKStream`). When sessions merge, the result table deletes their rows and
+/// adds one for the merged session.
 ///
 /// As in Kafka Streams, a record with a null value extends its session, but `count` is the only aggregation that includes it.
 pub struct SessionStream<'a, K, V> {
@@ -256,7 +258,7 @@ pub struct Cogroup<'a, K, A> {
 }
 
 impl<'a, K: Data, A: Data> Cogroup<'a, K, A> {
-    /// Adds another stream, whose values `add` adds to the aggregate.
+    /// Adds another stream to the cogroup. The function `add` updates the aggregate with each of its values.
     pub fn with<V: Data>(
         mut self,
         stream: GroupedStream<'a, K, V>,
@@ -266,7 +268,7 @@ impl<'a, K: Data, A: Data> Cogroup<'a, K, A> {
         self
     }
 
-    /// The aggregate of each key.
+    /// Aggregates the records of each key into a table.
     pub fn aggregate(
         self,
         store: impl Into<Materialized>,
@@ -276,7 +278,7 @@ impl<'a, K: Data, A: Data> Cogroup<'a, K, A> {
         self.plan(format, init).table(store.into())
     }
 
-    /// The aggregate of each key and window.
+    /// Aggregates the records by key and window.
     pub fn aggregate_windows(
         self,
         windows: impl Into<Windows>,
@@ -288,7 +290,7 @@ impl<'a, K: Data, A: Data> Cogroup<'a, K, A> {
         self.plan(format, init).windowed(store.into(), Windowing::Fixed(windows.into()), emit_on_close)
     }
 
-    /// The aggregate of each key and session. `merge` adds the aggregate of one session to another.
+    /// Aggregates the records of each key per session window. `merge` combines the aggregates of two sessions that merge.
     pub fn aggregate_sessions(
         self,
         windows: SessionWindows,
@@ -328,7 +330,7 @@ impl<'a, K: Data, V: Data> GroupedTable<'a, K, V> {
         GroupedTable { app, regrouped, value_format, types: PhantomData }
     }
 
-    /// The number of rows of each group.
+    /// Counts the rows in each group, and returns the counts as a table.
     pub fn count(&self, store: impl Into<Materialized>) -> Table<'a, K, i64> {
         self.add(
             store.into(),

@@ -54,7 +54,8 @@ impl Builder {
         Builder(RefCell::new(Draft { graph: Graph::new(application_id), flows: Vec::new(), default_formats }))
     }
 
-    /// Makes windows after a repartition give the same results for a backlog as for live input; see [`Graph::use_watermarks`].
+    /// Enables event-time watermarks, so that windowed operations after a repartition give the same results when catching up on a backlog
+    /// as when processing live input; see [`Graph::use_watermarks`].
     pub fn use_watermarks(&self) {
         self.graph(Graph::use_watermarks);
     }
@@ -155,7 +156,7 @@ fn formats<K: Data, V: Data>(key: impl Format<K>, value: impl Format<V>) -> Form
     Formats { key: AnyFormat::new(key), value: AnyFormat::new(value) }
 }
 
-/// The untyped part of a stream or a table.
+/// A reference to a stream or table in the topology builder, without its key and value types.
 #[derive(Clone, Copy)]
 struct Handle<'a> {
     app: &'a Builder,

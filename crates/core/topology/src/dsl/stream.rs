@@ -45,7 +45,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         Stream::new(self.handle.with(|flow| flow.value_format = Some(AnyFormat::new(format))))
     }
 
-    /// The records that satisfy a predicate, and all tombstones.
+    /// Keeps only the records that satisfy the predicate. Tombstones are always kept.
     #[must_use]
     pub fn filter(self, keep: impl Fn(Option<&K>, &V) -> bool + Send + Sync + 'static) -> Self {
         self.transform(false, move |record, out| {
@@ -228,7 +228,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.handle.app.graph(|graph| graph.sink(&flow, topic.erased()));
     }
 
-    /// Writes each record to the existing topic that `choose` names, with the formats and the partitioner of `like`.
+    /// Writes each record to the topic whose name `choose` returns, which must already exist. Uses the serialization formats and the
+    /// partitioner of the topic `like`.
     pub fn to_dynamic(
         self,
         like: &Topic<K, V>,

@@ -60,7 +60,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         )
     }
 
-    /// Joins each record with the row of its key, if there is one; in a versioned table, with the row as of its timestamp.
+    /// Joins each stream record with the table row that has the same key, if there is one. For a versioned table, uses the row's version
+    /// at the record's timestamp.
     ///
     /// If an earlier operator has changed the stream's keys, call [`Stream::repartition`] before joining it with a table.
     pub fn join_table<T: Data, R: Data>(

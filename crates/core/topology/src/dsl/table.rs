@@ -50,7 +50,7 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         Table::new(self.handle.with(|flow| flow.value_format = Some(AnyFormat::new(format))))
     }
 
-    /// Gives the result of a filter, a mapping or a join a store, which can be queried.
+    /// Materializes the result of a filter, mapping or join in a state store, so that it can be queried.
     pub fn materialize(self, store: impl Into<Materialized>) -> Self {
         let (store, flow) = (store.into(), self.handle.flow());
         self.handle.app.graph(|graph| graph.materialize(&flow, store));

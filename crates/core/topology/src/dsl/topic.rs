@@ -22,7 +22,7 @@ impl<K: Data, V: Data> Topic<K, V> {
         &self.0.name
     }
 
-    /// Another topic with the same formats and settings.
+    /// Returns a copy of this topic definition with a different name, and the same formats and settings.
     #[must_use]
     pub fn named(&self, name: &str) -> Self {
         Topic(AnyTopic { name: name.to_owned(), ..self.0.clone() }, PhantomData)

@@ -1,4 +1,4 @@
-//! Aggregations of streams and of regrouped tables.
+//! Aggregations of streams, and of tables that are grouped by a new key.
 
 use super::stream::repartition_name;
 use super::{Flow, Graph, Role, TopicKind, key_value_layout};
@@ -25,7 +25,8 @@ pub enum Windowing {
 
 /// An aggregation of one stream, or of several (a cogroup).
 pub struct Aggregation {
-    /// Each stream, and the function that adds its records. A stream whose keys have changed is repartitioned under the store's name.
+    /// The input streams, each with the function that adds its records to the aggregate. A stream whose keys have changed first goes
+    /// through a repartition topic named after the store.
     ///
     /// Aggregations with tumbling, hopping or session windows pass tombstones to the accumulator function; all others drop them.
     pub inputs: Vec<(Flow, Accumulator)>,
@@ -133,7 +134,8 @@ impl Graph {
         WindowTimes { size_ms, closes_after_ms, retention_ms }
     }
 
-    /// Gives each row of a table a new key and value, through the topic `APPLICATION-NAME-repartition`. `None` omits the row.
+    /// Maps each row of a table to a new key and value, and repartitions the result through the topic `APPLICATION-NAME-repartition`.
+    /// Rows that are mapped to `None` are dropped.
     pub fn regroup(
         &mut self,
         table: &Flow,
@@ -152,7 +154,8 @@ impl Graph {
         Regrouped(Flow::new(self.add_source(topic, formats.clone(), true), Some(formats)))
     }
 
-    /// Aggregates a regrouped table. For each update, the second function subtracts the old row, then the first adds the new one.
+    /// Aggregates a table that was grouped by a new key. For each update, `subtract` removes the old row from the aggregate, and then
+    /// `add` adds the new one.
     pub fn aggregate_table(
         &mut self,
         Regrouped(input): &Regrouped,

@@ -47,7 +47,8 @@ impl Graph {
         })))
     }
 
-    /// Applies the renames and the application id. Returns all topics, and the names of those that are written.
+    /// Determines the final names of the topology's state stores and internal topics: applies the user's renames, and prefixes the topics
+    /// with the application id. Returns all topics except changelogs, and the names of all topics that the topology writes to.
     fn resolve_names(&mut self) -> (Vec<PlannedTopic>, Vec<String>) {
         let mut unused: BTreeSet<&String> = self.renames.keys().collect();
         let mut renamed = |name: &String| {

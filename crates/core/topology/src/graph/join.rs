@@ -75,7 +75,8 @@ impl Graph {
         left.keys_at(result)
     }
 
-    /// Joins each record of a stream with the row of its key; in a versioned table, as of the record's timestamp.
+    /// Joins each stream record with the table row that has the same key. A versioned table supplies the row as of the record's
+    /// timestamp.
     ///
     /// If the join has a grace period, which requires a versioned table, stream records are buffered for that long in the store
     /// `NAME-Buffer` before they are joined.

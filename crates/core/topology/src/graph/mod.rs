@@ -76,7 +76,7 @@ pub struct Flow {
     node: NodeId,
     /// Whether the keys may have changed, so that the records are no longer partitioned by key.
     key_changed: bool,
-    /// For a windowed table: the conversions of its windowed keys, and the delay between a window's end and its closing.
+    /// For a windowed table: the functions that convert its windowed keys, and how long a window stays open after its end.
     windows: Option<(WindowedKeys, i64)>,
 }
 
@@ -91,8 +91,8 @@ impl Flow {
         Flow { node, ..self.clone() }
     }
 
-    /// Returns the output stream or table of the operator `node`, which keeps the keys but changes the values, so that the value format
-    /// is unknown.
+    /// Returns the output stream or table of an operator `node` that changes only the values. The key format carries over, and the value
+    /// format becomes unknown.
     fn keys_at(&self, node: NodeId) -> Flow {
         Flow { value_format: None, ..self.at(node) }
     }
@@ -143,13 +143,14 @@ pub struct Graph {
     topics: Vec<DraftTopic>,
     stores: Vec<DraftStore>,
     global_stores: Vec<StoreSpec>,
-    /// The sinks of repartition topics. They are installed in their nodes once it is known whether they may drop null keys.
+    /// The sink operators that write to repartition topics. They are added to their graph nodes later, once it is known whether they may
+    /// drop records with null keys.
     repartition_sinks: Vec<(NodeId, Sink)>,
     /// The left and outer stream join nodes. They need records with null keys, so upstream repartitioning must not drop those.
     need_null_keys: Vec<NodeId>,
     /// The table nodes whose updates must include the key's previous value as well as the new one.
     need_old: Vec<NodeId>,
-    /// Tables whose updates should carry the old row if that takes no additional store.
+    /// The tables whose updates should include the key's previous value, but only if that needs no additional state store.
     want_old: Vec<NodeId>,
     /// Pairs of an operator node and a table node in which that operator looks up rows.
     lookups: Vec<(NodeId, NodeId)>,

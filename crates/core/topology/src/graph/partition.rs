@@ -7,7 +7,7 @@ use crate::dataflow::{InternalTopic, PlannedTopic, Subtopology};
 use crate::id::NodeId;
 use crate::store::Layout;
 
-/// Changelogs keep windows and versions this much longer than their stores, as in Kafka Streams.
+/// How much longer the changelog topic of a window or versioned store retains records than the store itself, as in Kafka Streams.
 const ADDITIONAL_RETENTION_MS: i64 = 86_400_000;
 
 /// Disjoint sets of numbers. The smallest member represents a set.
@@ -96,7 +96,8 @@ impl Graph {
         subtopologies
     }
 
-    /// The names of the topics that feed both sides of a join. Overlapping groups are merged.
+    /// Returns the groups of source topics that must be co-partitioned because they feed the two sides of a join. Groups that share a
+    /// topic are merged.
     fn copartitioned_sources(&mut self, topics: &[PlannedTopic]) -> Vec<Vec<String>> {
         // Collect each node's upstream sources in one pass, which works because parents precede their children.
         let mut upstream = vec![Vec::new(); self.nodes.len()];
@@ -148,7 +149,8 @@ impl Graph {
     }
 }
 
-/// Describes a repartition topic. Its records are kept until the application deletes those that it has committed.
+/// Builds the definition of a repartition topic. It has unlimited retention, because the application deletes the records itself once it
+/// has committed their offsets.
 fn repartition_topic(name: String, partitions: Option<i32>) -> InternalTopic {
     let defaults = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("segment.bytes", "52428800")];
     internal_topic(

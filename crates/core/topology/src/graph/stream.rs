@@ -80,7 +80,8 @@ impl Graph {
         Flow { key_changed: first.key_changed || second.key_changed, ..first.at(node) }
     }
 
-    /// Splits a stream into `count`. `choose` returns a record's index; with a larger one the record is dropped.
+    /// Splits a stream into `count` branches. `choose` returns the index of the branch for each record; a record whose index is out of
+    /// range is dropped.
     pub fn branch(&mut self, stream: &Flow, count: usize, choose: RecordFn<usize>) -> Vec<Flow> {
         let node = self.add("split", Role::Stream, &[stream.node], Branch(choose));
         (0..count).map(|_| stream.at(self.add("branch", Role::Stream, &[node], PassThrough))).collect()

@@ -10,7 +10,8 @@ use crate::store::{Layout, Materialized};
 pub struct GlobalTableId(pub(super) usize);
 
 impl Graph {
-    /// The table of each key's last value in a stream. If the keys have changed, `options` also names the repartition topic.
+    /// Converts a stream to a table of each key's last value. If an upstream operator changed the keys, the stream is repartitioned
+    /// first, through a topic named after `options`.
     pub fn to_table(&mut self, stream: &Flow, options: Materialized) -> Flow {
         let stream = self.repartition_if_needed(stream, &options.name);
         let table = stream.at(self.add("table", Role::Root, &[stream.node], TableSource));
@@ -26,7 +27,7 @@ impl Graph {
         table
     }
 
-    /// A table of all partitions of a topic, which every instance keeps in full.
+    /// Adds a global table to the topology. Every application instance keeps a full copy of it, built from all partitions of the topic.
     pub fn global_table(&mut self, topic: &AnyTopic, options: Materialized) -> GlobalTableId {
         if options.history_ms.is_some() || options.retention_ms.is_some() {
             let name = &options.name;
@@ -70,7 +71,7 @@ impl Graph {
         table.keys_at(self.add("map table", Role::Mapped(table.node), &[table.node], operator))
     }
 
-    /// The rows of a table that satisfy a predicate.
+    /// Adds an operator that keeps only the table rows for which `keep` returns true.
     pub fn filter_table(&mut self, table: &Flow, keep: RowFn<bool>) -> Flow {
         let map =
             std::sync::Arc::new(move |key: &Value, value: &Value| keep(key, value).then(|| value.clone()));

@@ -17,8 +17,8 @@ impl Graph {
         self.uses_watermarks = true;
     }
 
-    /// Orders the two inputs of a join by their source partitions' time; on a tie, the first input goes first. With `first_is_table`,
-    /// the first input updates a table and the second only looks up its rows.
+    /// Adds operators that deliver the two inputs of a join in the event-time order of their source partitions; on a tie, the first input
+    /// goes first. `first_is_table` means that the first input updates a table and the second only looks up its rows.
     ///
     /// The streams are returned unchanged if watermarks are disabled, or if neither stream was repartitioned.
     pub fn align(&mut self, streams: [&Flow; 2], first_is_table: bool, store: Materialized) -> [Flow; 2] {
@@ -45,7 +45,7 @@ impl Graph {
         self.topics[topic.0 as usize].kind == TopicKind::User
     }
 
-    /// The topics whose records can reach the nodes. A repartition topic has a larger id than those that feed it.
+    /// Returns the topics whose records can reach `nodes`, ordered by id. A repartition topic comes after the topics that feed it.
     fn upstream_topics(&self, nodes: impl IntoIterator<Item = NodeId>) -> BTreeSet<TopicId> {
         let mut reached: BTreeSet<NodeId> = nodes.into_iter().collect();
         let mut topics = BTreeSet::new();

@@ -51,8 +51,8 @@ impl Aggregator {
         cx.update(table, key, window, AnyRecord { timestamp, old, ..record.with(record.key.clone(), value) })
     }
 
-    /// Emits the results of closed windows after a record ([`Aggregator::emit_closed`]), unless that is left to the next commit or
-    /// watermark.
+    /// Called after each record to emit the final results of closed windows ([`Aggregator::emit_closed`]), unless emitting them is
+    /// deferred to the next commit or watermark.
     pub fn after_record(
         &self,
         cx: &mut Context<'_>,
@@ -67,7 +67,8 @@ impl Aggregator {
         Ok(())
     }
 
-    /// With emit-on-close, emits the windows whose time (start, or end of a session) is at most `close_time - lag_ms`.
+    /// Emits the results of closed windows, if the aggregation emits on window close. A window counts as closed if its start time (for a
+    /// session, its end time) is at most `close_time - lag_ms`.
     ///
     /// The time up to which closed windows were emitted is stored in the committed offset metadata, keyed by the store's name.
     pub fn emit_closed(
@@ -119,7 +120,7 @@ impl Operator for Aggregate {
     }
 }
 
-/// Subtracts the old row of a regrouped table, then adds the new one.
+/// The operator that aggregates a grouped table. For each update, it subtracts the old row from the aggregate and then adds the new row.
 pub(crate) struct TableAggregate {
     pub aggregator: Aggregator,
     pub subtract: Accumulator,

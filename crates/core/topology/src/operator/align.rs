@@ -39,8 +39,8 @@ pub(crate) struct Align {
     /// The operator nodes of the two join sides. The first keeps the [`AlignmentBuffer`] state of both.
     pub nodes: [NodeId; 2],
     pub formats: [Formats; 2],
-    /// Whether the first join side updates a table and was not repartitioned. The task has then already read the table's records up to a
-    /// stream record's time, so it buffers the stream record only while some of those table records are buffered.
+    /// Whether the first input of the join is a table that was not repartitioned. If so, the task reads the table's updates before any
+    /// later stream record, so a stream record has to be buffered only while earlier table updates are still buffered.
     pub first_is_direct_table: bool,
 }
 

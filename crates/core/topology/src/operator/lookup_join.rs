@@ -28,7 +28,8 @@ pub(crate) struct StreamTableJoin {
     pub table: NodeId,
     pub kind: JoinKind,
     pub joiner: Joiner,
-    /// The store in which records wait for late updates of a versioned table, and for how long in stream time.
+    /// For a join with a grace period: the state store that buffers stream records while late updates of the versioned table may arrive,
+    /// and the length of that period in stream time.
     pub grace: Option<(StoreId, i64)>,
 }
 
@@ -65,7 +66,7 @@ impl StreamTableJoin {
         emit(cx, node, self.kind, &self.joiner, record, row.map(|row| row.value))
     }
 
-    /// Joins the waiting records up to a timestamp.
+    /// Performs the join for the buffered stream records with timestamps up to `due`.
     fn join_buffered(&self, cx: &mut Context<'_>, node: &Node, store: StoreId, due: i64) -> Result<()> {
         let key_at =
             |timestamp: i64| StoreKey::of(Layout::KeyValue, &[&[0], &timestamp.max(0).to_be_bytes()]);

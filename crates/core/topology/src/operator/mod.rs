@@ -1,4 +1,5 @@
-//! The operators. Each is immutable and keeps its state in the task; each follows its counterpart in Kafka Streams record by record.
+//! The stream processing operators. An operator is immutable and keeps its state in the task. Each emits the same records as its Kafka
+//! Streams counterpart.
 
 mod aggregate;
 mod align;

@@ -135,8 +135,8 @@ impl Step<'_> {
         self.aggregator.add_to(cx, self.key, Some(window), self.record, row)
     }
 
-    /// Creates the sliding window that starts just after the current record, as a copy of the aggregate `row`, if `row` includes a later
-    /// record.
+    /// Creates the sliding window that starts 1 ms after the current record, initialized with the existing aggregate `row`. Does nothing
+    /// unless that aggregate includes a record later than the current one.
     fn create_right(&mut self, cx: &mut Context<'_>, row: &Row) -> Result<()> {
         if row.timestamp <= self.record.timestamp {
             return Ok(());

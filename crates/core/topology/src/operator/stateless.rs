@@ -84,7 +84,7 @@ pub struct Emitter<'a, 'b> {
 }
 
 impl Emitter<'_, '_> {
-    /// Processes a record downstream. An error must be returned to the task.
+    /// Forwards a record to the downstream operators. The caller must propagate any error to the stream task.
     pub fn emit(&mut self, record: AnyRecord) -> Result<()> {
         if record.timestamp < 0 {
             let timestamp = record.timestamp;
@@ -108,7 +108,7 @@ impl<'a, 'b> Emitter<'a, 'b> {
     }
 }
 
-/// Turns each record into any number of records.
+/// A flat-map operator: it converts each input record to zero or more output records.
 pub(crate) struct Transform<F>(pub F);
 
 impl<F: Fn(AnyRecord, &mut Emitter<'_, '_>) -> Result<()> + Send + Sync> Operator for Transform<F> {
@@ -117,7 +117,7 @@ impl<F: Fn(AnyRecord, &mut Emitter<'_, '_>) -> Result<()> + Send + Sync> Operato
     }
 }
 
-/// Passes each record to the child with the chosen index, if there is one.
+/// Routes each record to the downstream node whose index the branch function returns. The record is dropped if there is no such node.
 pub(crate) struct Branch(pub RecordFn<usize>);
 
 impl Operator for Branch {

@@ -79,7 +79,8 @@ impl Operator for StreamJoinResult {
 }
 
 impl StreamJoin {
-    /// Whether a record can still get a match.
+    /// Whether a record's join window, including the grace period, is still open at `stream_time`, so that the record can still be
+    /// matched.
     fn is_open(&self, timestamp: i64, side: Side, stream_time: i64) -> bool {
         timestamp >= stream_time - self.reach(side).1 - self.within.grace_ms
     }
@@ -185,7 +186,7 @@ impl StreamJoin {
         state.put_bytes(output, key.stored(), Some(&list), record.timestamp, Headers::default())
     }
 
-    /// Emits the waiting records whose windows have closed.
+    /// For a left or outer join, emits the records that found no match before their join window closed.
     fn emit_unmatched(
         &self,
         cx: &mut Context<'_>,
@@ -220,7 +221,7 @@ impl StreamJoin {
         self.emit_closed(cx, store, closed, record)
     }
 
-    /// Emits and removes entries of the store of unmatched records.
+    /// Emits join results for the records whose join window closed without a match, and removes them from the store of unmatched records.
     fn emit_closed(
         &self,
         cx: &mut Context<'_>,

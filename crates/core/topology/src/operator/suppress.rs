@@ -29,7 +29,8 @@ impl Suppressed {
         Suppressed { time_limit_ms: None, max_records: usize::MAX, max_bytes: usize::MAX, emit_early: false }
     }
 
-    /// Emits a key's last update when `limit` of stream time has passed since its first. A full buffer emits the oldest early.
+    /// Buffers each key's updates, and emits the latest once `limit` of stream time has passed since the first. If the buffer is full,
+    /// the oldest entries are emitted early.
     pub fn until_time_limit(limit: Duration) -> Self {
         Suppressed { time_limit_ms: Some(to_ms(limit)), emit_early: true, ..Self::until_window_closes() }
     }
@@ -46,7 +47,7 @@ impl Suppressed {
         Suppressed { max_bytes, ..self }
     }
 
-    /// A full buffer fails the task instead of emitting early.
+    /// Makes the task fail when the suppression buffer is full, instead of emitting records early.
     #[must_use]
     pub fn fail_when_full(self) -> Self {
         Suppressed { emit_early: false, ..self }
@@ -58,7 +59,8 @@ pub(crate) struct Suppress {
     pub store: StoreId,
     pub options: Suppressed,
     pub wait_ms: i64,
-    /// Set if updates are buffered by the end of their window, not by their timestamp.
+    /// Reads the window from a record's key. Set only if updates are suppressed based on the end of their window instead of their
+    /// timestamp.
     pub window_end: Option<WindowedKeys>,
 }
 

@@ -21,7 +21,7 @@ pub(super) struct Entry {
     pub timestamp: i64,
     pub origin: Origin,
     pub headers: Headers,
-    /// While dirty: the last value that was emitted, if the table sends old values.
+    /// The key's last value that was forwarded downstream. Kept while the entry is dirty, if the table's updates include old values.
     pub old: Option<Value>,
     /// Whether the changelog may already have a value for this key. Meaningful only while the cache entry is dirty.
     pub existed: bool,
@@ -54,7 +54,8 @@ pub(super) struct Cache {
     bytes: usize,
 }
 
-/// The entries of a window or session store, ordered by the hash of their serialized key, then by time and slot.
+/// An index of the cached entries of a window or session store, ordered by the hash of their serialized key, then by time and position in
+/// the cache.
 struct WindowIndex {
     layout: Segmented,
     entries: BTreeSet<(u64, i64, usize)>,
@@ -166,7 +167,7 @@ impl Cache {
         entry
     }
 
-    /// The dirty slots in the order of their last updates. The caller must clean them all.
+    /// Takes the indexes of the dirty cache entries, least recently updated first. The caller must flush them all.
     pub fn take_dirty(&mut self) -> Vec<usize> {
         let mut dirty = std::mem::take(&mut self.dirty);
         dirty.sort_unstable_by_key(|slot| self.entries[*slot].last_update);

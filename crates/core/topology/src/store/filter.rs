@@ -77,7 +77,8 @@ fn hash(bytes: &[u8]) -> u64 {
     hasher.finish()
 }
 
-/// A scalable Bloom filter: a full layer is followed by one of twice the size. A key sets four bits of one word.
+/// A scalable Bloom filter: when the current bit array is full, another one of twice the size is added. Each key sets four bits within a
+/// single 64-bit word.
 #[derive(Default)]
 struct Bloom {
     layers: Vec<Box<[u64]>>,

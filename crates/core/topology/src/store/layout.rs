@@ -73,7 +73,7 @@ impl Segmented {
         stored[13..].split_at(stored.len() - 13 - self.tail_len())
     }
 
-    /// The time by which a stored key is ordered and expired.
+    /// Reads the timestamp by which a store key is ordered and expired: the start of its window, or the end of its session.
     pub fn time(self, stored: &[u8]) -> i64 {
         time_at(stored, stored.len() - self.tail_len())
     }
@@ -121,7 +121,8 @@ pub(crate) struct StoreKey {
 }
 
 impl StoreKey {
-    /// Resets the buffer to the key that `write` appends. A segmented layout then needs [`StoreKey::set_window`].
+    /// Rebuilds this store key from the serialized record key that `write` appends. If the store is divided into time segments, call
+    /// [`StoreKey::set_window`] afterwards.
     pub fn fill(&mut self, layout: Layout, write: impl FnOnce(&mut Vec<u8>) -> Result<()>) -> Result<()> {
         self.key_start = layout.prefix_len();
         self.bytes.clear();

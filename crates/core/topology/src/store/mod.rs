@@ -56,7 +56,7 @@ pub trait ReadStore {
     ) -> Result<(), StoreError>;
 }
 
-/// An ordered map of bytes that reads its own writes. Keys are never empty; values may be.
+/// A sorted key-value store of byte strings, whose reads see its own earlier writes. Keys are never empty, but values may be.
 pub trait Store: ReadStore + Any + Send {
     /// Inserts or replaces an entry.
     fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), StoreError>;

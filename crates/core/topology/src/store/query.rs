@@ -1,4 +1,5 @@
-//! Reads of a store without a task. Keys and values stay serialized, so that results can be sent to another instance.
+//! Reads a state store from outside its stream task, for interactive queries. Keys and values stay serialized, so that results can be
+//! sent to another instance.
 
 use std::ops::RangeInclusive;
 
@@ -176,7 +177,8 @@ pub(super) fn segments(store: &dyn ReadStore, range: RangeInclusive<i64>) -> Res
     }
 }
 
-/// Visits one key's entries of one segment whose times are in a range. `from` is a scratch buffer.
+/// Calls `visit` for the entries of `key` in one time segment of the store whose timestamps are within `times`. `from` is a scratch
+/// buffer.
 pub(super) fn scan_segment(
     store: &dyn ReadStore,
     layout: Segmented,
@@ -195,8 +197,8 @@ pub(super) fn scan_segment(
     key.set_tail(layout, first, &[]);
     from.clear();
     from.extend_from_slice(key.stored());
-    // End the scan's upper bound with 0x80, to include all keys at the last timestamp: the timestamp is followed by a non-negative
-    // sequence number or session start.
+    // Append 0x80 to the upper bound to include all store keys with the last timestamp. In those keys the timestamp is followed by a
+    // non-negative sequence number or session start, whose first byte is below 0x80.
     key.set_tail(layout, last, &[0x80]);
     Ok(store.scan(from, Some(key.stored()), Order::Ascending, visit)?)
 }

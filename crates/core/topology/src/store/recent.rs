@@ -27,7 +27,7 @@ impl Item {
         Item { position, window, row, size: size_of::<Item>() + value_size }
     }
 
-    /// The start of a window, or the end of a session.
+    /// Returns this entry's time: the window start for a time window, or the session end for a session window.
     pub fn time(&self) -> i64 {
         self.position.0
     }
@@ -47,8 +47,8 @@ struct List {
 }
 
 impl List {
-    /// A key's older cached windows are dropped only when there are this many and they are the majority, so that a slightly late record
-    /// still hits the cache.
+    /// The minimum number of a key's old cached windows before they are evicted; they must also be the majority of its cached windows.
+    /// Keeping them until then lets a slightly late record still hit the cache.
     const STALE_ITEMS: usize = 32;
 
     fn select(&mut self, times: &RangeInclusive<i64>) -> Vec<(Window, Row)> {
@@ -114,7 +114,7 @@ impl RecentWindows {
         self.lists.resize(slot, size);
     }
 
-    /// Applies a store write to the cached windows; no row means a deletion.
+    /// Applies a store write to the cached windows of its key. A `row` of `None` deletes the window.
     pub fn update(&mut self, layout: Segmented, key: &StoreKey, row: Option<Row>, value_size: usize) {
         let position = position(layout, key.stored());
         self.with_list(key, position.0, |list| {

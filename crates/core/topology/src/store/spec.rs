@@ -61,7 +61,8 @@ impl Materialized {
         Materialized { retention_ms: Some(to_ms(retention)), ..self }
     }
 
-    /// Keeps the versions of each row this long, so that joins see the row as of a record's timestamp. Older updates are dropped.
+    /// Makes the store versioned: it keeps each row's past versions for `history`, so that joins see the row as of a record's timestamp.
+    /// Updates older than that are dropped.
     #[must_use]
     pub fn versioned(self, history: Duration) -> Self {
         Materialized { history_ms: Some(to_ms(history)), ..self }
@@ -214,9 +215,9 @@ impl StoreSpec {
         layout
     }
 
-    /// How long past the retention a cached table can still read windows. Kafka Streams applies retention only to the underlying store,
-    /// not to its cache. This affects results: without a grace period, the retention ends 1 ms before the last session that a record
-    /// can extend.
+    /// How long after their retention has ended a table with caching can still read its windows. This mimics Kafka Streams, which applies
+    /// retention to the underlying store but not to the cache. It affects results: without a grace period, a session expires 1 ms before
+    /// the last time at which a record can extend it.
     pub(crate) fn cache_margin_ms(&self) -> i64 {
         match self.layout {
             Layout::Segmented(layout) if self.cached && self.emitter.is_some() => 2 * layout.segment_ms(),

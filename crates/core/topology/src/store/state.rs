@@ -93,8 +93,8 @@ impl State {
 
     pub fn set_watermark(&mut self, time: i64) {
         if self.spec.follows_watermarks {
-            // Subtract 1 ms: a record at the watermark can still join a record, or extend a session, that is exactly one retention
-            // period older.
+            // Expire by a time 1 ms before the watermark, because a record at the watermark can still join a record, or extend a session,
+            // that is exactly one retention period older.
             self.writer.watermark = time - 1;
             let header = (WATERMARK_HEADER.to_owned(), Some(self.writer.watermark.to_be_bytes().to_vec()));
             self.watermark_headers = Some(vec![header].into());
@@ -250,8 +250,8 @@ impl State {
             return Ok(found);
         }
         self.misses += u64::from(self.recent.is_some());
-        // Read past the requested range, because the cache must also hold all of a key's later windows. If too many follow, as for the
-        // lagging side of a join, skip caching.
+        // Read past the requested time range, because a cache entry must also hold all of the key's later windows. Do not cache the
+        // result if there are too many of them, as happens when one side of a join lags.
         let end = if self.recent.is_some() { i64::MAX } else { *times.end() };
         let mut later = 0;
         let mut items = self.scan_windows(key, &(*times.start()..=end), |item| {
@@ -262,8 +262,8 @@ impl State {
             items.truncate(items.len() - later);
             return Ok(items.into_iter().map(|item| (item.window, item.row)).collect());
         };
-        // Cache an empty result only after a repeated miss. One side of a one-to-many join reads each key once, so the cache would fill
-        // with the other side's records, which are never read.
+        // Cache a key without windows only after its second miss. One side of a one-to-many join looks up each key only once, so caching
+        // at the first miss would fill the cache with the other side's records, which are never read.
         if items.is_empty() && self.cache.is_none() && !recent.record_miss(key) {
             return Ok(Vec::new());
         }
@@ -322,7 +322,7 @@ impl State {
         self.store.get(key.stored())?.map(|stored| self.decode(&stored)).transpose()
     }
 
-    /// The cache's dirty slots. Each must be passed to [`State::write_back`].
+    /// Returns and clears the list of dirty cache entries, as slot indexes. The caller must pass each to [`State::write_back`].
     pub fn take_dirty(&mut self) -> Vec<usize> {
         self.cache.as_mut().map(Cache::take_dirty).unwrap_or_default()
     }
@@ -410,8 +410,8 @@ impl State {
     }
 
     fn put_in_cache(&mut self, key: &StoreKey, record: &mut AnyRecord) -> Result<()> {
-        // On a cache miss, read the byte store only if the previous value is needed. A tombstone needs it, because no tombstone is logged
-        // or emitted for a key that was never flushed from the cache, as is the case for most sessions.
+        // On a cache miss, read the underlying store only if the previous value is needed. A deletion needs it: if the key was never
+        // flushed from the cache, as is true of most session windows, no tombstone is logged or emitted.
         let needs_previous = self.keep_old || record.value.is_none() || self.spec.has_sessions();
         let (slot, unread) = match self.cache().find(key.stored()) {
             Some(slot) => (slot, false),

@@ -1,4 +1,5 @@
-//! Writes that keep a store's time index and retention, shared by tasks and restoration.
+//! Writes to a state store while maintaining its time index and enforcing its retention. Used both by running tasks and by changelog
+//! restoration.
 
 use super::layout::{DATA, INDEX, Layout, MIN_SEGMENT_MS, StoreKey, bound, time_at};
 use super::{Store, StoreSpec, versioned};
@@ -24,7 +25,7 @@ impl Writer {
         Writer { layout, observed: -1, watermark: i64::MAX, expired_before: 0, scratch: Vec::new() }
     }
 
-    /// The earliest time that reads may return.
+    /// Returns the earliest timestamp within the store's retention period. Reads must not return older entries.
     pub fn retained_from(&self) -> i64 {
         let time = self.observed.min(self.watermark);
         match self.layout {
@@ -64,8 +65,8 @@ impl Writer {
         }
         self.observed = self.observed.max(timestamp);
         if value.is_none() && versioned::is_only_value_since_deletion(&*store, key.stored(), timestamp)? {
-            // If a tombstone deletes a key's only value at the same timestamp, Kafka Streams does not keep the tombstone, so a late
-            // record becomes the latest version.
+            // The tombstone has the same timestamp as the key's only value since any earlier deletion, so delete that version and store
+            // no tombstone, as Kafka Streams does. An older record that arrives later can then become the latest version.
             store.delete(&versioned::version_key(key.stored(), timestamp))?;
             return Ok(true);
         }
@@ -75,7 +76,8 @@ impl Writer {
         Ok(true)
     }
 
-    /// Removes whole segments that are past the retention and before `keep_from`. Returns the time before which nothing is left.
+    /// Removes the store's time segments that are entirely past the retention period and before the time `keep_from`. Returns the
+    /// timestamp before which no data remains.
     pub fn expire(&mut self, store: &mut dyn Store, keep_from: i64) -> Result<i64> {
         let segment_ms = match self.layout {
             Layout::KeyValue => return Ok(0),
@@ -128,7 +130,8 @@ pub struct Restorer {
 }
 
 impl Restorer {
-    /// The changelog does not say which closed windows an emit-on-close aggregation has emitted, so they are kept this much longer.
+    /// The extra retention for the closed windows of an emit-on-close aggregation. It is needed because the changelog does not record
+    /// which windows have been emitted.
     const UNEMITTED_MS: i64 = 86_400_000;
 
     /// Creates a restorer for one partition of a store.

@@ -56,7 +56,8 @@ impl OffsetMetadata {
         Some(OffsetMetadata { partition_time, extension: reader.0.to_vec(), operators })
     }
 
-    /// The largest watermark that tasks downstream may have, given the records that this task has read and not emitted.
+    /// Returns the upper limit for the event-time watermark of downstream tasks, which must not pass records that this task has read but
+    /// not yet emitted.
     pub fn watermark_limit(&self, kind: WatermarkKind) -> i64 {
         let held = self.operators.get(EARLIEST_HELD).map(|time| time.saturating_sub(1));
         let own = self.operators.get(WATERMARK).copied().filter(|_| kind == WatermarkKind::Windows);

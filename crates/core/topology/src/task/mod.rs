@@ -27,8 +27,8 @@ use crate::unusable::UnusableRecord;
 pub struct TaskConfig {
     /// The memory for the record caches of all the task's stores. With zero, every update is logged and emitted at once.
     pub cache_bytes: usize,
-    /// How long the task waits for an input that has caught up while another has records (`max.task.idle.ms`). With −1 it does not even
-    /// wait for an input that lags.
+    /// How long the task waits for new records on an empty input partition while another input has records (`max.task.idle.ms`). With −1
+    /// it never waits, even if the broker has unfetched records for the empty input.
     pub max_idle_ms: i64,
     /// How often, at most, outer joins and emit-on-close aggregations look for closed windows.
     pub emit_interval_ms: i64,
@@ -154,8 +154,8 @@ impl Task {
     pub fn resume(&mut self, input: usize, offset: i64, metadata: &str) {
         let queue = &mut self.inputs.queues[input];
         queue.committed = Some(offset);
-        // Derive the stores' sequence numbers from the offset. Kafka Streams restarts them at zero, and can then overwrite a stored
-        // record with the same key and timestamp.
+        // Advance the sequence numbers that distinguish duplicates in a window store by each input's committed offset. Kafka Streams
+        // restarts them at zero, and can then overwrite a stored record with the same key and timestamp.
         for store in &mut self.state.stores {
             store.sequence = store.sequence.wrapping_add(offset as i32);
         }
@@ -171,13 +171,15 @@ impl Task {
         }
     }
 
-    /// Forgets the position of an input that has no queued records, so that its offsets can start again.
+    /// Clears the position of an input partition, so that the task accepts records from lower offsets again. The input must have no
+    /// queued records.
     pub fn reset_position(&mut self, input: usize) {
         self.inputs.queues[input].reset_position();
     }
 
-    /// Enables collecting the records that operators reject, for [`Task::take_unusable`]. `with_bytes` includes their keys and values, at
-    /// the cost of copying each source record, also into the repartition topics of a topology with watermarks.
+    /// Makes the task collect the records that its operators reject, for [`Task::take_unusable`]. With `with_bytes`, the original keys
+    /// and values are included. That costs a copy of each source record, which a topology with watermarks also writes to its repartition
+    /// topics.
     pub fn report_unusable(&mut self, with_bytes: bool) {
         self.state.unusable.get_or_insert_default();
         self.inputs.queues.iter_mut().for_each(|queue| queue.keeps_originals = with_bytes);
@@ -193,7 +195,7 @@ impl Task {
         self.inputs.add(input, record);
     }
 
-    /// Reports the next offset to fetch and the partition's end, if known, after the records of a fetch have been added.
+    /// Updates an input partition's fetch position and, if known, its end offset. Call it after passing the fetched records to the task.
     ///
     /// The position and end offset determine the input partition's lag. While an input has no buffered records and its lag is unknown or
     /// positive, the task does not process its other inputs.
@@ -246,7 +248,8 @@ impl Task {
         self.state.schedules.next_due_ms(Clock::WallClock)
     }
 
-    /// Stores, logs and emits what the caches and buffers hold back, and removes expired windows. Must precede each commit.
+    /// Flushes the task's cached and buffered updates to its state stores, changelogs and downstream operators, and removes expired
+    /// windows. Must precede each commit.
     pub fn flush(&mut self, env: Environment<'_>) -> Result<()> {
         self.start(env)?;
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
@@ -289,7 +292,7 @@ impl Task {
         self.state.output.records(&self.topology.0.written_topics, self.state.partition)
     }
 
-    /// The memory of [`Task::output`]; zero if there is none.
+    /// The size in bytes of the output buffered in [`Task::output`]; zero if it is empty.
     pub fn output_bytes(&self) -> usize {
         self.state.output.byte_size()
     }
@@ -310,7 +313,7 @@ impl Task {
         self.state.commit_requested
     }
 
-    /// The offsets that have changed since [`Task::mark_committed`], or whose metadata has.
+    /// Returns the input offsets to commit: those whose position or metadata has changed since [`Task::mark_committed`].
     pub fn offsets(&self) -> Vec<CommitOffset> {
         let queues = self.inputs.queues.iter().enumerate();
         let changed = queues.filter(|(_, queue)| {
@@ -341,7 +344,8 @@ impl Task {
         self.config.cache_bytes = bytes;
     }
 
-    /// A store by its index in [`Subtopology::stores`]. It lacks cached updates until the next [`Task::flush`].
+    /// Returns the state store at this index in [`Subtopology::stores`]. Updates that are still in the record cache are not visible in it
+    /// until the next [`Task::flush`].
     pub fn store(&self, index: usize) -> &dyn Store {
         &*self.state.stores[index].store
     }

@@ -12,7 +12,7 @@ const MAX_PENDING: usize = 16;
 /// An event-time watermark: all records with timestamps up to `time` are before `end_offsets`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Watermark {
-    /// The purpose of the watermark.
+    /// Whether the watermark closes windows or releases records that are buffered for reordering.
     pub kind: WatermarkKind,
     /// The event time that the source partitions have reached.
     pub time: i64,
@@ -21,8 +21,8 @@ pub struct Watermark {
 }
 
 impl Task {
-    /// Makes the task wait for [`Task::add_watermark`]. A runtime calls it for each [`WatermarkSpec`](crate::WatermarkSpec),
-    /// after [`Task::resume`].
+    /// Makes the task wait for watermarks of this kind, which are supplied through [`Task::add_watermark`]. The streams runtime calls
+    /// this for each [`WatermarkSpec`](crate::WatermarkSpec), after [`Task::resume`].
     pub fn expect_watermarks(&mut self, kind: WatermarkKind) {
         match kind {
             WatermarkKind::Alignment => self.state.aligns = true,
@@ -41,8 +41,8 @@ impl Task {
         pending.map(|it| it.time).chain(self.state.watermark).max().unwrap_or(-1)
     }
 
-    /// The watermark time needed to release all records buffered for join alignment; `None` if there are none, or if a queued watermark
-    /// will release them.
+    /// Returns the watermark needed to release all records that are buffered to put a join's inputs in time order. Returns `None` if
+    /// there are no such records, or if a queued watermark will release them.
     pub fn awaited_alignment(&self) -> Option<i64> {
         let latest =
             self.nodes.iter().filter_map(|node| Some(self.state.nodes[node.0].held?.latest)).max()?;

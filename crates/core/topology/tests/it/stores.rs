@@ -123,7 +123,8 @@ fn records_that_wait_in_joins_survive_a_restart() -> Result<(), Error> {
     test.send_at("left", "alone", "b", 5)?;
     test.send_at("table", "k", "2", 6)?;
     test.restart()?;
-    // Repeat a key and timestamp after the restart. Kafka Streams would overwrite the earlier record in the join store.
+    // After the restart, send another record with the same key and timestamp. The join store must keep both, whereas Kafka Streams would
+    // overwrite the earlier one.
     test.send_at("left", "k", "c", 5)?;
     test.restart()?;
     test.send_at("right", "k", "x", 7)?;

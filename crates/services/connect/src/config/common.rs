@@ -25,7 +25,8 @@ pub(crate) fn definition(plugin: Plugin, properties: &Properties) -> ConfigDef {
 }
 
 settings! {
-    /// The settings without a field are read before the validation, or by converters and transforms.
+    /// The settings common to all connectors. Some are defined here without a struct field, because they are read before validation or by
+    /// converters and transforms.
     pub(crate) struct CommonConfig {
         .group("Common");
         /// The connector's unique name.
@@ -63,7 +64,7 @@ settings! {
             .display_name("Error Tolerance");
         /// Whether each bad record is logged.
         logs_errors: bool = boolean("errors.log.enable").default(false).display_name("Log Errors");
-        /// Whether the log also has the record's topic, partition and offset.
+        /// Whether the error logged for a failed record includes the record's topic, partition and offset.
         logs_record_locations: bool = boolean("errors.log.include.messages").default(false)
             .display_name("Log Error Details");
     }
@@ -89,7 +90,7 @@ settings! {
         /// Where Kafka transactions end: after batches, after an interval, or where the source's transactions do.
         transaction_boundary: TransactionBoundary = string("transaction.boundary").default("poll")
             .display_name("Transaction Boundary");
-        /// The length of a transaction with the boundary interval. By default offset.flush.interval.ms.
+        /// How long each transaction lasts if transaction.boundary is interval. The default is offset.flush.interval.ms.
         transaction_interval: Option<Duration> = long("transaction.boundary.interval.ms").at_least(0).low()
             .display_name("Transaction boundary interval");
         .group("offsets.topic");
@@ -99,7 +100,7 @@ settings! {
         .group("Topic Creation");
         .define(list("topic.creation.groups").default("").low().display_name("Topic Creation Groups")
             .doc("Aliases of groups of topics that are created with settings of their own."));
-        /// The last group is `default`. Empty if the connector leaves topic creation to the brokers.
+        /// The topic creation groups, with the default group last. Empty if the connector leaves topic creation to the brokers.
         topic_groups: Vec<TopicGroup> = declare_topic_groups(properties);
     }
 }
@@ -108,13 +109,13 @@ settings! {
     #[derive(Clone)]
     pub(crate) struct TopicGroup(alias: &str) {
         .group(format!("Topic Creation: {alias}"));
-        /// Patterns of the group's topics.
+        /// Regular expressions for the names of the topics that belong to this topic creation group.
         include: Vec<String> = list("include").validator(Validator::Regex).low();
-        /// Patterns of topics that are not in the group.
+        /// Regular expressions for the topics to exclude from this topic creation group.
         exclude: Vec<String> = list("exclude").validator(Validator::Regex).low();
-        /// Of new topics; -1 is the broker's default.
+        /// The replication factor of newly created topics; -1 uses the broker's default.
         replication_factor: Option<i16> = count(short("replication.factor"), alias);
-        /// Of new topics; -1 is the broker's default.
+        /// The number of partitions for newly created topics; -1 uses the broker's default.
         partitions: Option<i32> = count(int("partitions"), alias);
         topic_settings: Properties = declare_topic_settings();
     }
@@ -133,7 +134,7 @@ settings! {
         /// The topic to which bad records are written.
         dead_letter_topic: Option<String> = string(DEAD_LETTER_TOPIC).default("")
             .display_name("Dead Letter Queue Topic Name");
-        /// Of a new topic. By default 3, or the number of brokers if there are fewer.
+        /// The replication factor with which the dead-letter topic is created. By default 3, or the number of brokers if there are fewer.
         dead_letter_replicas: Option<i16> = short("errors.deadletterqueue.topic.replication.factor")
             .display_name("Dead Letter Queue Topic Replication Factor");
         /// Whether dead letters get __connect.errors headers with their origin and cause.
@@ -154,7 +155,8 @@ fn declare_topic_groups(properties: &Properties) -> Declaration<Vec<TopicGroup>>
     Declaration::new(definition, move |config, _| groups.iter().map(|group| group.read(config)).collect())
 }
 
-/// All other settings with a group's prefix are settings of its topics.
+/// Declares the topic configuration of a topic creation group: every setting with the group's prefix except `include`, `exclude`,
+/// `replication.factor` and `partitions`.
 fn declare_topic_settings() -> Declaration<Properties> {
     Declaration::new(ConfigDef::new(), |config, prefix| {
         let mut settings = config.with_prefix(prefix);
@@ -164,7 +166,7 @@ fn declare_topic_settings() -> Declaration<Properties> {
     })
 }
 
-/// A number of partitions or replicas, which only the default group must have.
+/// Defines a topic creation group's partition count or replication factor setting, which is required only for the group `default`.
 fn count(setting: Setting, alias: &str) -> Setting {
     let setting = setting.checked_by(check_count);
     if alias == "default" { setting.required() } else { setting.low() }

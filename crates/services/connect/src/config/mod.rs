@@ -67,8 +67,8 @@ impl ConnectorConfig {
 /// The common settings, the connector's own, and those of its transforms.
 pub(crate) fn full_definition(plugin: Plugin, properties: &Properties) -> ConfigDef {
     let transforms = headwater_connect_data::transforms::TransformChain::config_def(properties);
-    // Embed each part into an initially empty definition. Embedding into the common definition would put ungrouped settings into its last
-    // setting group.
+    // Merge these setting definitions into an empty `ConfigDef`. If they were appended to the common one, settings without a group would
+    // end up in its last group.
     let parts = [common::definition(plugin, properties), transforms, plugin.connector().config_def()];
     parts.into_iter().fold(ConfigDef::new(), |all, part| all.embed("", part))
 }

@@ -10,7 +10,8 @@ const MIN_SCRUBBED_BYTES: usize = 3;
 /// The maximum length of an alphabetic secret that is treated as an ordinary word, such as `postgres`, which a message may contain by
 /// coincidence.
 const MAX_WORD_BYTES: usize = 16;
-/// Parts of the names of secret settings that no definition describes, such as those of clients and converters.
+/// Substrings that identify a secret setting by its name. They are for settings without a definition that gives their type, such as
+/// client and converter settings.
 const SECRET_NAMES: [&str; 8] = [
     "password",
     "secret",
@@ -36,7 +37,8 @@ struct Secret {
 }
 
 impl Secrets {
-    /// The values of secret settings, credentials inside URLs, and every value that came from a variable.
+    /// Collects the secrets in a connector's configuration: the values of secret settings, credentials inside URLs, and every value
+    /// resolved from a config provider variable.
     pub(crate) fn of(definition: &ConfigDef, raw: &Properties, resolved: &Properties) -> Self {
         let mut secrets = Vec::new();
         let mut public = Vec::new();
@@ -71,7 +73,8 @@ impl Secret {
         let is_word =
             self.text.len() <= MAX_WORD_BYTES && self.text.bytes().all(|it| it.is_ascii_alphabetic());
         let continues = after.strip_prefix('.').unwrap_or(after).starts_with(char::is_alphabetic);
-        // Check whether the secret continues a longer name. A preceding letter does not count if it ends an escape such as `%3D` or `\n`.
+        // Check whether the text that matches the secret is only the end of a longer word or dotted name. A preceding letter does not
+        // count if it ends an escape such as `%3D` or `\n`.
         let is_continuation = before.strip_suffix('.').unwrap_or(before).ends_with(char::is_alphabetic)
             && !before.chars().rev().take(3).any(|it| it == '%' || it == '\\');
         let label =

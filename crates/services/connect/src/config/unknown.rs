@@ -7,7 +7,7 @@ use super::ROLES;
 use crate::converters::Part;
 use crate::local_registry;
 
-/// Words in the names of settings that encrypt or hide data.
+/// Words that, when they occur in a setting's name, indicate that the setting encrypts or masks data.
 const DATA_PROTECTION: [&str; 9] =
     ["csfle", "encrypt", "encrypted", "encryption", "kms", "mask", "masking", "redact", "sse"];
 /// Words in the names of settings that secure a connection.

@@ -34,7 +34,8 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String,
     let mut texts = provider_settings(worker);
     let value =
         if worker.is_restricted() { check_variables(worker, &texts, value)? } else { value.to_owned() };
-    // The value is resolved under a neutral name, so that a connector's setting cannot configure a config provider.
+    // Resolve the value under the fixed name `value`, so that a connector's setting named like `config.providers` cannot configure a
+    // config provider.
     texts.insert("value".to_owned(), value);
     let about = |message: &str| message.replacen("value", name, 1);
     let (mut resolved, unresolved) = providers::resolve(&texts).map_err(|error| about(&error.0))?;

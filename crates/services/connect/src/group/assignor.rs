@@ -25,7 +25,8 @@ pub(super) struct Member {
 pub(super) struct Plan {
     /// The workers and their tasks, by member id.
     pub members: BTreeMap<String, Member>,
-    /// Lost workers whose tasks wait for their return, each until a time in milliseconds since 1970.
+    /// Workers that have left the group and whose tasks stay unassigned in case they return. Each has a deadline in milliseconds
+    /// since 1970.
     pub absent: Vec<(Member, u64)>,
     /// The revoked tasks. Their owners stop them and rejoin the group.
     pub moving: BTreeSet<TaskId>,

@@ -12,8 +12,8 @@ use crate::settings::WorkerConfig;
 
 const STRING_CONVERTER: &str = "org.apache.kafka.connect.storage.StringConverter";
 
-/// Unsupported settings that only select a feature, and so let a connector fall back to the Java worker. Never list a setting that is
-/// rejected because of paths, credentials, access or data loss. Unlisted settings do not fall back.
+/// Settings that the native connectors do not support, and that make a connector run in the Java worker instead. List only settings that
+/// enable a feature, never ones rejected because of paths, credentials, access or data loss. Unlisted settings cause no fallback.
 const FEATURES: &[&str] = &[
     "batch.key.pattern",
     "binlog.buffer.size",
@@ -124,7 +124,8 @@ fn is_lacking_value(setting: &Setting, value: &str) -> bool {
     CHOICES.contains(&setting.name.as_str()) && setting.check(&setting.name, Some(value)).is_err()
 }
 
-/// The settings that request one of the [`FEATURES`], or a database or value that the native connector does not support.
+/// Returns the names of the settings that request something the native connector does not support: one of the [`FEATURES`], or an
+/// unsupported database or value.
 pub(super) fn lacking_features<'a>(worker: &WorkerConfig, config: &'a Properties) -> Vec<&'a str> {
     let Some(plugin) = config.get("connector.class").and_then(|class| worker.plugin(class.trim()).ok())
     else {
@@ -152,14 +153,16 @@ pub(crate) fn lacks_only_features(worker: &WorkerConfig, config: &Properties) ->
             .is_ok_and(|validation| validation.errors().is_empty())
 }
 
-/// The validation errors of the native connector of the same class, including its check of the external system, except those for
-/// unsupported classes and features. Empty if there is no native connector, or if the user has selected the Java worker.
+/// Validates the configuration of a connector that falls back to the Java worker, using the native connector of the same class, including
+/// its check of the external system. Returns the errors, except those about unsupported classes and features. Returns none if there is no
+/// native connector, or if the user explicitly selected the Java worker.
 pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<String> {
     let plugin = config.get("connector.class").and_then(|class| worker.plugin(class).ok());
     let Some(plugin) = plugin.filter(|_| !selects(config, "java")) else { return Vec::new() };
     let mut rest = without_features(worker, config);
     let classes: Vec<_> = foreign_settings(plugin, &rest).map(|(name, _)| name.clone()).collect();
-    // For an unsupported class in `x.class`, also exclude the settings `x.*` from validation, because that class reads them.
+    // If a setting `PREFIX.class` names an unsupported class, also skip validating the other `PREFIX.*` settings, which configure that
+    // class.
     let is_of_class =
         |name: &str| classes.iter().any(|class| name.starts_with(class.trim_end_matches("class")));
     rest.retain(|name, _| !is_of_class(name) && !is_validated_by_java(name));
@@ -169,8 +172,8 @@ pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<
         Ok(validation) => validation,
         Err(message) => return vec![message],
     };
-    // Skip the connection check if a Java-only class was removed: it could be a credentials provider, without which the check would
-    // connect as another user.
+    // Skip the connection check if a class that exists only in Java was omitted from the settings being validated. It could be a
+    // credentials provider, without which the check would connect as another user.
     if classes.is_empty() && rest.get(URL).is_none_or(|url| url != SUBSTITUTE_URL) {
         validation.check_system(worker).await;
     }
@@ -190,7 +193,8 @@ fn without_features(worker: &WorkerConfig, config: &Properties) -> Properties {
     let lacking = lacking_features(worker, config);
     let mut rest = config.clone();
     rest.retain(|name, _| !lacking.contains(&name.as_str()));
-    // Substitute supported values for the connection URL and the key mode, because removing them would cause other validation errors.
+    // Replace an unsupported connection URL or primary key mode with a supported value, because simply removing it would cause other
+    // validation errors.
     for (name, substitute) in [(URL, SUBSTITUTE_URL), (KEY_MODE, "record_key")] {
         if lacking.contains(&name) {
             rest.insert(name.to_owned(), substitute.to_owned());

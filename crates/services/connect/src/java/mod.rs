@@ -61,8 +61,8 @@ fn foreign_settings(plugin: Plugin, config: &Properties) -> impl Iterator<Item =
     })
 }
 
-/// The error for a file path that the built-in connector of this class rejects, so that the Java worker cannot be used to bypass path
-/// restrictions.
+/// Checks a configuration's file paths with the built-in connector of the same class, and returns an error message if one is not allowed.
+/// This keeps users from bypassing the path restrictions through the Java worker.
 pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option<String> {
     let connector = worker.plugin(config.get("connector.class")?).ok()?.connector();
     let mut supported = config.clone();
@@ -82,7 +82,7 @@ pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option
     }
 }
 
-/// The first class in a connector's settings that needs the Java worker.
+/// Returns the first plugin class in a connector's configuration that requires running the connector on the Java worker.
 pub(crate) fn foreign_class<'a>(worker: &'a WorkerConfig, config: &'a Properties) -> Option<&'a str> {
     let value = |name: &str| config.get(name).map(|it| it.trim());
     let class = value("connector.class").filter(|_| !selects(config, "native"))?;
@@ -132,7 +132,7 @@ pub(crate) struct Call<'a> {
     pub method: Method,
     /// The request path, including the query string.
     pub path: &'a str,
-    /// The caller's headers. Its credentials go to the leader, and never to the Java worker.
+    /// The HTTP headers of the caller's request. Credentials in them are forwarded to the leader worker, but never to the Java worker.
     pub headers: &'a HeaderMap,
     pub body: Bytes,
 }
@@ -192,7 +192,8 @@ impl JavaWorker {
         Ok(table.read(|names| names.0.keys().cloned().collect()))
     }
 
-    /// A connector's settings, as of the last call of [`Self::names`]. They are unknown without a config topic.
+    /// Returns a connector's settings as read from the config topic by the last call of [`Self::names`]. Returns `None` if there is no
+    /// config topic.
     pub(crate) fn config(&self, name: &str) -> Option<Properties> {
         self.names.get()?.read(|names| names.0.get(name).cloned())
     }

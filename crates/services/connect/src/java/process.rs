@@ -51,7 +51,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    /// Starts the JVM. `initial` are the connectors of a standalone worker.
+    /// Starts the Java Connect worker's JVM. In standalone mode, `initial` lists the connectors that it starts with.
     pub(super) fn spawn(
         config: &WorkerConfig,
         mut file: Properties,
@@ -126,7 +126,7 @@ impl Process {
     }
 }
 
-/// The JVM with its options.
+/// Builds the command line that starts the Java worker's JVM.
 fn java_command(config: &WorkerConfig) -> io::Result<Vec<String>> {
     let jars = super::class_path(config).map_err(io::Error::other)?;
     let mut command = vec![config.text("java.command").to_owned()];
@@ -142,7 +142,8 @@ fn java_command(config: &WorkerConfig) -> io::Result<Vec<String>> {
     Ok(command)
 }
 
-/// Writes the files of one run, and returns the JVM's remaining arguments. No secret is among them.
+/// Writes the configuration files for a Java Connect worker, and returns the JVM arguments that start the worker with them. The arguments
+/// contain no secrets.
 fn write_files(
     directory: &Path,
     mode: Mode,
@@ -174,8 +175,8 @@ fn write_files(
     Ok(arguments)
 }
 
-/// Copies the native worker's offsets file for the Java worker if it has none, because two processes cannot share one. The copy includes
-/// the offsets of any earlier Java worker.
+/// Gives the Java worker a copy of the native worker's offsets file, unless it already has its own. Two processes cannot share the file.
+/// The copy includes any offsets that an earlier Java worker stored in it.
 fn inherit_offsets(ours: &Path, its: &Path) -> io::Result<()> {
     if ours.exists() && !its.exists() {
         let partial = its.with_added_extension("tmp");

@@ -72,7 +72,8 @@ pub(crate) fn class_path(config: &WorkerConfig) -> Result<Vec<PathBuf>, String> 
     }
 }
 
-/// The Java worker's settings, except those of its REST server. `client` has the properties of our own clients.
+/// Builds the Java worker's configuration, except for its REST server settings. `client` holds the native worker's Kafka client
+/// properties.
 pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: usize) -> Properties {
     // Copy the client settings under each client prefix, because Java tasks, unlike native ones, do not inherit the worker's security
     // settings.

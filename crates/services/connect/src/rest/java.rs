@@ -97,7 +97,8 @@ pub(super) async fn route(
     }
 }
 
-/// Whether `name` has the form of a Java class name. Other text could reach a path of the Java worker that was not authorized.
+/// Whether `name` has the form of a Java class name. The name becomes part of a URL on the Java worker, so arbitrary text could address
+/// an endpoint that the caller is not authorized for.
 fn is_class_name(name: &str) -> bool {
     name.starts_with(char::is_alphabetic) && name.chars().all(|it| it.is_alphanumeric() || "._$".contains(it))
 }
@@ -297,7 +298,8 @@ impl Routing<'_> {
         Ok(Response::from_parts(parts, Body::from(body)))
     }
 
-    /// Hides passwords in every configuration of a response: settings with a secret's name, and those of the type PASSWORD.
+    /// Redacts secrets in every connector configuration in a response: settings whose name suggests a secret, and settings of the type
+    /// PASSWORD.
     async fn redact(&self, json: &mut Value) {
         let mut pending = vec![(false, json)];
         while let Some((is_config, value)) = pending.pop() {
@@ -347,7 +349,7 @@ impl Routing<'_> {
         names.fold(ConfigDef::new(), |definition, name| definition.define(Setting::password(name)))
     }
 
-    /// The Java worker's response to this request; null while it is down.
+    /// Forwards this request to the Java worker and returns its JSON response; null if the worker is down or returns an error.
     async fn java_json(&self, waits: bool) -> Value {
         let response = self.send(waits).await.ok().filter(|response| response.status().is_success());
         response.and_then(|it| serde_json::from_slice(it.body()).ok()).unwrap_or_default()

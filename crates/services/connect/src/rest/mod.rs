@@ -70,7 +70,8 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         .with_state(instance)
 }
 
-/// Statuses need DESCRIBE on the cluster. Changes and configurations need ALTER, because connectors act as the services' principal.
+/// Authorizes a REST request. Reading statuses requires DESCRIBE on the cluster. Making changes or reading configurations requires ALTER,
+/// because connectors run with the service's own principal.
 async fn authorize(
     caller: Caller,
     path: MatchedPath,
@@ -90,7 +91,8 @@ async fn authorize(
     Ok(next.run(request).await)
 }
 
-/// Rejects the internal requests that Java workers send to their leader. Native workers send none, so no valid signature exists.
+/// Rejects the signed internal REST requests that Java Connect workers send to their leader. Native workers never send these requests, so
+/// no signature can be valid.
 async fn internal() -> HttpError {
     bad_request("Internal request missing required signature")
 }

@@ -30,7 +30,7 @@ use crate::store::configs::{StoredConnector, TargetState};
 use crate::worker::Worker;
 
 const LAG_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a change waits for the tasks of a connector that was just stopped.
+/// How long a request to alter or reset offsets waits for the tasks of a just-stopped connector to finish stopping.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -100,8 +100,8 @@ async fn modify(
     let worker = instance.for_writing().await?;
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(server_error)?;
     await_stopped_tasks(&worker, name).await;
-    // Only source connectors can store offsets in an external system, so a sink's offsets are completely changed once its consumer group
-    // is updated.
+    // For a sink, report the change as complete once the consumer group's offsets are updated. Only source connectors can also store
+    // offsets in an external system.
     let outcome = match connector.plugin {
         Plugin::Source(source) => {
             modify_source(&worker, &connector, source, changes.map(source_changes).transpose()?).await
@@ -224,7 +224,7 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
     changes.iter().map(parse).collect::<Result<_, String>>().map_err(bad_request)
 }
 
-/// The records that a sink has not committed yet; `None` for a source, or if the brokers do not respond.
+/// Measures a sink connector's consumer lag, in records; `None` for a source connector, or if the brokers do not respond.
 pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64> {
     let connector = ConnectorConfig::read(&worker.config, &stored.config)
         .ok()

@@ -103,7 +103,8 @@ pub(super) async fn validate(
     }))
 }
 
-/// Validates settings, also against the external system. `nulls` are the settings whose value was null.
+/// Validates a connector's configuration, including checks against the external system. Each setting named in `nulls` was null in the
+/// request, and is reported as an error.
 pub(super) async fn validation(
     instance: &Instance,
     config: &Properties,

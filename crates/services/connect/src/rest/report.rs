@@ -1,4 +1,5 @@
-//! Connect's part of `/platform`: the connectors of all workers, from the same statuses as the REST API.
+//! Builds the Kafka Connect section of the `/platform` status report. It lists the connectors of all workers, with the same statuses as
+//! the REST API.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -86,7 +87,7 @@ async fn add_java_connectors(
     let headers =
         HeaderMap::from_iter(instance.context.own_authorization().map(|it| (header::AUTHORIZATION, it)));
     let mut listing: Listing = get(java, worker, &headers, "/connectors?expand=status&expand=info").await?;
-    // Remove the native connectors from the listing, which includes them if the request was forwarded to the leader.
+    // Keep only the Java worker's connectors. The listing also has the native ones if this worker forwarded the request to the leader.
     worker.configs.table.read(|configs| listing.retain(|name, _| !configs.connectors.contains_key(name)));
     for (name, connector) in listing {
         let path = format!("/connectors/{}/topics", headwater_http::percent_encode(&name));

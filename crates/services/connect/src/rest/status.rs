@@ -1,4 +1,4 @@
-//! Statuses, restarts, and the topics that a connector has used.
+//! Connect's REST endpoints for connector and task status, for restarts, and for the topics that a connector has used.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

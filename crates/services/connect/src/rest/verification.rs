@@ -75,7 +75,7 @@ pub(super) async fn serve(
     }
 }
 
-/// Another connector, native or on the Java worker, with the `topic.prefix` of this one.
+/// Finds another connector, native or on the Java worker, that has the same `topic.prefix` as this one.
 async fn same_prefix(
     worker: &Worker,
     java: Option<&JavaWorker>,

@@ -1,4 +1,5 @@
-//! Pauses a source task for a verification, at a point when it has caught up with its database and all its records are in Kafka.
+//! Pauses a source task so that its tables can be compared with its topics. The task pauses when it has caught up with its database and
+//! all its records are in Kafka.
 
 use std::sync::Weak;
 use std::time::Duration;
@@ -28,8 +29,8 @@ impl BarrierRequest {
         self.0.is_closed()
     }
 
-    /// Tells the verification that the source task is paused at `position`. Returns when the task may resume, with any repair records
-    /// that it must produce first.
+    /// Reports that the source task has paused at `position`, so that its tables can be compared with its topics. Returns when the task
+    /// may resume, with any repair records that it must produce first.
     pub(crate) async fn grant(self, position: Fields) -> Option<Write> {
         let (sender, receiver) = oneshot::channel();
         self.0.send(Barrier { position, writes: sender }).ok()?;
@@ -37,7 +38,7 @@ impl BarrierRequest {
     }
 }
 
-/// A verification's handle to a paused source task. Dropping it resumes the task.
+/// Keeps a source task paused for a verification, which compares the task's topics with its source system. Dropping it resumes the task.
 pub(crate) struct Barrier {
     /// The position in the source system that the task had caught up to when it paused at this barrier.
     pub position: Fields,

@@ -35,7 +35,7 @@ struct LiveState {
     awaits_config: bool,
 }
 
-/// The status of a connector or task that runs here.
+/// The status of a connector or task that runs on this worker.
 pub(crate) struct LiveStatus {
     pub context: Context,
     pub verification: VerificationSlot,

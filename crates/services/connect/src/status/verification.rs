@@ -1,4 +1,4 @@
-//! The report and pause request that a table verification shares with the connector task and the REST API.
+//! The state that a table verification shares with the connector task and the REST API: its report, and its request to pause the task.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -7,7 +7,8 @@ use tokio::sync::watch;
 
 use super::barrier::BarrierRequest;
 
-/// A task's last verification. Dropping it cancels a running one.
+/// Holds a task's most recent verification, which compares its topics with the external system's data. Dropping it cancels a verification
+/// that is still running.
 #[derive(Default)]
 pub(crate) struct VerificationSlot {
     report: Mutex<Option<watch::Receiver<Report>>>,

@@ -24,8 +24,8 @@ use super::{State, Table, TaskId, json_entry};
 
 /// The retry limit for a write to the config topic whose producer was fenced, as happens when another worker writes first.
 const MAX_ATTEMPTS: u32 = 20;
-/// The initial backoff for retrying a config topic write. A retry fences the other worker's write, so without a growing delay, two
-/// workers with slow brokers would keep fencing each other.
+/// The initial backoff for retrying a config topic write. Each attempt fences any other worker that is writing, so the backoff must grow,
+/// or two workers could keep fencing each other when the brokers are slow.
 const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(4);
 
@@ -38,8 +38,8 @@ pub(crate) enum TargetState {
     Stopped,
 }
 
-/// A connector's state from the config topic. Its versions count the records that this worker has read, and are not comparable across
-/// workers.
+/// A connector's state as read from the config topic. Its version numbers are based on how many records this worker has read, so they
+/// cannot be compared across workers.
 #[derive(Clone, Default)]
 pub(crate) struct StoredConnector {
     pub config: Arc<Properties>,
@@ -66,7 +66,7 @@ pub(crate) struct Restart {
 }
 
 impl Restart {
-    /// Whether the restart applies to a task, or with `None` to the connector.
+    /// Whether this restart request applies to the given task or, if `task` is `None`, to the connector itself.
     pub(crate) fn applies(self, task: Option<u32>, has_failed: bool) -> bool {
         let is_named =
             if self.task.is_some() { task == self.task } else { task.is_none() || self.include_tasks };
@@ -137,7 +137,8 @@ impl Configs {
         let count = u32::try_from(value["tasks"].as_u64()?).ok()?;
         let mut uncommitted = self.uncommitted.remove(name).unwrap_or_default();
         if let Some(connector) = self.connectors.get_mut(name) {
-            // Compaction may have removed some task configurations. Then no task runs until the leader has written all again.
+            // If compaction has removed some of the connector's task configurations, run none of its tasks until the leader has rewritten
+            // them all.
             let tasks: Option<Vec<_>> = (0..count).map(|task| uncommitted.remove(&task)).collect();
             connector.tasks = Arc::new(tasks.unwrap_or_default());
             connector.applied_config = Arc::clone(&connector.config);
@@ -217,7 +218,7 @@ pub(crate) fn logger_entry(logger: &str, level: &str) -> LogEntry {
     json_entry(format!("logger-cluster-{logger}"), &json!({"level": level}))
 }
 
-/// The config table with its writer. Any worker may write.
+/// The in-memory view of Connect's config topic, with a writer for that topic. Any worker may write to it.
 pub(crate) struct ConfigStore {
     pub table: Table<Configs>,
     transactional_id: Option<String>,

@@ -1,4 +1,4 @@
-//! The worker's three tables: configurations, statuses and source offsets. Their records are those of Kafka Connect.
+//! The Connect worker's stores for configurations, statuses and source offsets. They use Kafka Connect's record formats.
 
 pub(crate) mod configs;
 mod offset_file;
@@ -42,11 +42,12 @@ impl fmt::Display for TaskId {
 
 /// The in-memory state that results from replaying a storage topic's records.
 pub(crate) trait State: Default + Send + Sync + 'static {
-    /// Applies a record. `None` means that it is malformed and was skipped.
+    /// Applies a record of a Connect storage topic to the in-memory state. Returns `None` if the record is malformed and was skipped.
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()>;
 }
 
-/// A state built from records, which are either stored in a compacted topic or only applied in memory.
+/// Worker state that is built by applying key-value records. The records are either persisted in a compacted topic or applied only in
+/// memory.
 pub(crate) struct Table<S> {
     pub state: watch::Sender<S>,
     log: Option<TopicLog>,

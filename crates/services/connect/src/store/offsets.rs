@@ -1,4 +1,5 @@
-//! Source offsets. A key is `["CONNECTOR",PARTITION]`, and its value the offset.
+//! Stores the offsets of source connectors. Each key is the JSON array `["CONNECTOR",PARTITION]`, and its value is that source
+//! partition's offset.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -13,13 +13,14 @@ use super::Table;
 use super::configs::Configs;
 use super::offsets::OffsetStore;
 
-/// How long the start waits for an existing offsets topic, so that it reports wrong settings and missing permissions.
+/// How long worker startup waits to open an existing offsets topic, so that wrong settings and missing permissions are reported at
+/// startup.
 const OFFSETS_WAIT: Duration = Duration::from_secs(1);
 /// How long a config topic transaction may stay open before it is considered abandoned and is aborted.
 const ABANDONED_AFTER: Duration = Duration::from_secs(3);
 
-/// Starts reading the source offsets topic without requiring the worker to reach its end. Each task waits for that itself, after it has
-/// been assigned and has fenced its predecessor, so startup fences no task of a running worker.
+/// Starts reading the source offsets topic, but does not require reaching its end. Each task waits for that itself, after it is assigned
+/// and has fenced its previous instance. A starting worker therefore never has to fence the tasks of a running one.
 pub(crate) async fn prepare_offsets(store: &Arc<OffsetStore>, admin: &SharedAdmin) -> Result<()> {
     let reader = Arc::clone(store);
     let read = tokio::spawn(async move { reader.table().await.map(drop) });

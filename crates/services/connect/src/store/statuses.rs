@@ -88,7 +88,7 @@ pub(crate) fn topic_entry(id: &TaskId, topic: &str, now_ms: u64) -> LogEntry {
 }
 
 impl Statuses {
-    /// Tombstones for all topics of a connector.
+    /// Builds the status topic tombstones that clear a connector's list of active topics.
     pub(crate) fn topic_deletions(&self, connector: &str) -> Vec<LogEntry> {
         let topics = self.topics.get(connector).into_iter().flatten();
         topics.map(|topic| LogEntry::delete(topic_key(connector, topic))).collect()

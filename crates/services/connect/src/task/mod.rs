@@ -1,4 +1,4 @@
-//! One task, from its start to its stop: attempts, back-off after an outage, failure, and its status.
+//! Runs one Connect task from start to stop: retries it with back-off after an outage, handles its failure, and reports its status.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -34,8 +34,8 @@ use crate::worker::Worker;
 
 /// How long a connector's `stop` may take.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a restarted task must poll without records or errors before its outage counts as over. Its first polls may precede the step
-/// that fails.
+/// How long a restarted task that receives no records must poll without errors before it counts as recovered. One successful poll is not
+/// enough, because the first polls may not yet reach the step that failed.
 const IDLE_RECOVERY: Duration = Duration::from_secs(3);
 
 /// The herder's command to a task.
@@ -58,7 +58,8 @@ pub(crate) struct Task {
 }
 
 impl Task {
-    /// Returns when the task has stopped or failed. A panic is a failure, and a task that does not stop in time is dropped.
+    /// Runs a connector task until it has stopped or failed. A panic counts as a failure. A task that does not stop within
+    /// `task.shutdown.graceful.timeout.ms` is cancelled.
     pub(crate) async fn supervise(self) {
         let (id, status, mut command) = (self.id.clone(), Arc::clone(&self.status), self.command.clone());
         let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms");
@@ -149,8 +150,8 @@ struct Attempt<'a> {
 }
 
 impl Attempt<'_> {
-    /// Records that the connector task has started. This ends an outage, unless the task has already failed after a start during that
-    /// outage.
+    /// Records that the connector task has started, and resets its retry backoff. The backoff is kept if, in the current series of
+    /// failures, the task has already started once and then failed again.
     fn note_start(&mut self) {
         tracing::info!("the task has started");
         self.has_started = true;
@@ -209,7 +210,8 @@ impl Attempt<'_> {
         self.connector.common.tolerance == ErrorTolerance::All
     }
 
-    /// Logs a bad record if that is configured. Returns the task's error unless the record is to be skipped.
+    /// Applies the connector's error handling to a failed record. Logs it if error logging is enabled, then skips it if errors are
+    /// tolerated, and otherwise returns an error that fails the task.
     fn tolerate(&self, failure: &StageError, record: &str) -> Result<()> {
         let StageError { stage, class, error } = failure;
         if self.connector.common.logs_errors {

@@ -1,4 +1,5 @@
-//! Reads a source's signal topic beside its task, so that a missing topic or permission does not stop the task's records.
+//! Consumes a source connector's signal topic independently of its task, so that the task keeps producing records if the topic is missing
+//! or access is denied.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

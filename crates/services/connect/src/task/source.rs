@@ -115,7 +115,7 @@ struct Running<'a, 'b> {
     topics: TopicCreation,
     writer: Writer,
     offsets: Arc<ConnectorOffsets>,
-    /// Whether this attempt has polled any record.
+    /// Whether the source task has polled any record since it was last started or retried.
     has_records: bool,
     signals: Option<Signals>,
     /// A pending request to pause the task for table verification, with the source position that the task must reach first.
@@ -176,8 +176,8 @@ impl Running<'_, '_> {
         self.source.note(outcome)
     }
 
-    /// Serves a verification's request to pause the task. Once the task has caught up with its source, commits its records, waits for the
-    /// verification, and writes the repair records.
+    /// Pauses the task for a verification, which compares the source with its topics. Once the task has caught up with its source, this
+    /// commits its records, waits for the verification, and writes any records that the verification supplies to repair differences.
     async fn serve_barrier(&mut self) -> Result<()> {
         let task = self.attempt.task;
         if let Some(request) = task.status.verification.take_barrier_request() {

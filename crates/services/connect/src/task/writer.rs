@@ -25,8 +25,8 @@ use crate::store::offsets::ConnectorOffsets;
 
 /// The maximum number of record batches queued for the producer. The source task is not polled while the queue is full.
 const MAX_QUEUED_BATCHES: usize = 2;
-/// The batch size from which another batch is likely to follow. The commit then waits briefly for it, because each commit costs several
-/// fsyncs.
+/// If a source batch has at least this many records, another batch is likely to follow. The commit then waits briefly for that batch,
+/// because each commit costs several fsyncs.
 const BUSY_BATCH_RECORDS: usize = 256;
 const BUSY_LINGER: Duration = Duration::from_millis(50);
 /// How long a source task's Kafka transaction may stay open while records keep arriving.
@@ -52,9 +52,9 @@ pub(super) struct Batch {
 }
 
 pub(super) enum Event {
-    /// All records before these offsets are acknowledged.
+    /// Kafka has acknowledged all records up to these source offsets.
     Committed { offsets: SourceOffsets, is_confirmation: bool },
-    /// The records that Kafka rejected from a batch that has `confirm` set.
+    /// The records that Kafka rejected from a source batch. Reported only if the source task asked for confirmation of that batch.
     Rejected(Vec<RecordFailure>),
     /// Kafka rejected a source record with this error message, and the record was skipped because the connector tolerates errors.
     Skipped(String),
@@ -65,7 +65,8 @@ pub(super) enum Event {
 /// The task's handle to its producer. Dropping it drops the producer, which aborts an open transaction.
 pub(super) struct Writer {
     batches: Option<mpsc::Sender<Batch>>,
-    /// Passes the write observer to the producer, which starts before the connector task that supplies it.
+    /// A channel that passes the connector task's `WriteObserver` callback to the producer. It is needed because the producer starts
+    /// before that task.
     observer: Option<oneshot::Sender<Box<dyn WriteObserver>>>,
     /// Commit results and failures reported by the producer. The channel needs no bound, because the task drains it before each poll.
     pub events: mpsc::UnboundedReceiver<Event>,
@@ -75,7 +76,7 @@ pub(super) struct Writer {
 #[derive(Clone, Copy)]
 struct Policy {
     interval: Duration,
-    /// Whether to commit also as soon as the source has no more records.
+    /// Whether the writer also commits whenever the source has no more records to return.
     is_eager: bool,
     /// Whether to commit only at the ends of the source's transactions.
     follows_source: bool,
@@ -216,7 +217,7 @@ struct RejectedRecord {
 }
 
 impl Session<'_> {
-    /// Enqueues records in order, up to the first that is refused.
+    /// Passes records to the producer in order, and stops at the first one that it rejects.
     async fn enqueue(
         &mut self,
         bytes: &[u8],
@@ -370,7 +371,8 @@ impl ProducerLoop {
         }
     }
 
-    /// Writes batches until a commit is due, and commits. Returns a batch that belongs to the next commit.
+    /// Produces batches of source records until a commit is due, then commits. If it has already received a batch that belongs to the
+    /// next commit, it returns that batch.
     async fn write_batches(
         &mut self,
         runtime: &Runtime,
@@ -412,7 +414,8 @@ impl ProducerLoop {
         self.commit(session, offsets, false).await.map(|()| carried)
     }
 
-    /// Commits a batch alone, or reports the first of its records that Kafka refuses.
+    /// Writes a source batch and commits it separately from other batches. If Kafka rejects any of its records, reports the first such
+    /// record instead.
     async fn write_confirmed(&mut self, producer: &mut AnyProducer, batch: Batch) -> Result<()> {
         let EncodedRecords { bytes, records } = &batch.encoded;
         let mut session = producer.begin().await?;

@@ -1,4 +1,5 @@
-//! A source of numbers and a sink into memory. Tests control them through [`system`], by connector name.
+//! Test connectors: a source that produces numbers, and a sink that stores records in memory. Tests control them by connector name
+//! through [`system`].
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

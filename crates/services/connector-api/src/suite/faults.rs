@@ -30,7 +30,8 @@ pub trait FaultySinkFixture: SinkFixture {
     fn set_faults(&mut self, faults: Faults);
 }
 
-/// Checks that a sink obeys its time budget, reports exactly what it has stored, and repeats none of it.
+/// Injects faults into a sink's destination. Checks that the sink returns within its time limit, reports exactly the records that it has
+/// stored, and writes none of them again.
 pub async fn check_sink_under_faults(connector: &dyn SinkConnector, fixture: &mut impl FaultySinkFixture) {
     let properties = check_settings(connector, fixture.properties()).await;
     let rate_limit = Faults { is_rate_limited: true, ..Faults::default() };

@@ -1,4 +1,4 @@
-//! The suite passes a correct connector and finds planted bugs.
+//! Tests that the shared connector test suite accepts a correct connector and detects deliberate bugs.
 
 use std::sync::{Arc, Mutex};
 

@@ -16,14 +16,14 @@ use serde::{Deserialize, Serialize};
 
 use super::ApiError;
 
-/// Each of the three lists can fail alone.
+/// The cluster's users, ACLs and quotas. Each list has its own error field, because it can fail to load independently of the others.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Access {
     pub users: Vec<User>,
     pub users_error: Option<ApiError>,
     pub acls: Vec<Acl>,
-    /// Of the kind `unsupported` if the cluster has no authorizer.
+    /// Why the ACLs could not be listed. The error's kind is `unsupported` if the cluster has no authorizer.
     pub acls_error: Option<ApiError>,
     pub quotas: Vec<Quota>,
     pub quotas_error: Option<ApiError>,
@@ -33,7 +33,7 @@ pub struct Access {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct User {
-    /// Without `User:`.
+    /// The user name, without the `User:` prefix.
     pub name: String,
     pub mechanisms: Vec<String>,
 }
@@ -57,9 +57,9 @@ pub struct UserQuery {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Acl {
-    /// Such as `User:alice` or `User:*`.
+    /// The principal that the ACL applies to, such as `User:alice` or `User:*`.
     pub principal: String,
-    /// An address, or `*`.
+    /// The client address to which the ACL applies, or `*` for all hosts.
     pub host: String,
     /// `ALLOW` or `DENY`.
     pub permission: String,
@@ -75,22 +75,24 @@ pub struct Acl {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Quota {
-    /// By `user`, `client-id` or `ip`. `null` is the default entity of that type.
+    /// The quota's entity, as a map from entity type (`user`, `client-id` or `ip`) to name. A `null` name means the default entity of
+    /// that type.
     pub entity: BTreeMap<String, Option<String>>,
-    /// By `producer_byte_rate`, `consumer_byte_rate`, `request_percentage`, `controller_mutation_rate` or `connection_creation_rate`.
+    /// The quota values, keyed by quota name: `producer_byte_rate`, `consumer_byte_rate`, `request_percentage`,
+    /// `controller_mutation_rate` or `connection_creation_rate`.
     pub values: BTreeMap<String, f64>,
 }
 
-/// "May X read Y?"
+/// A request to check whether the ACLs allow a principal to perform an operation on a resource.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct AccessQuery {
-    /// `User:` is added to a name without a type.
+    /// The principal whose access is checked. A name without a principal type gets the prefix `User:`.
     pub principal: String,
     pub operation: String,
     pub resource_type: String,
     pub resource_name: String,
-    /// If absent, only ACLs for all hosts apply.
+    /// The client address for which to check access. If absent, only ACLs that apply to all hosts are considered.
     pub host: Option<String>,
 }
 
@@ -99,7 +101,7 @@ pub struct AccessQuery {
 pub struct AccessDecision {
     pub allowed: bool,
     pub reason: String,
-    /// The ACL that decides.
+    /// The ACL that allows or denies the access.
     pub acl: Option<Acl>,
     /// What the console could not take into account, such as super users that the broker does not report.
     pub caveat: Option<String>,

@@ -26,15 +26,15 @@ pub struct Brokers {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Broker {
     pub id: i32,
-    /// `null` for a broker that is known only as a replica.
+    /// The broker's address; `null` if the broker appears only in partitions' replica lists.
     pub address: Option<String>,
     pub rack: Option<String>,
     pub up: bool,
-    /// Whether it is also a voter of the quorum.
+    /// Whether this broker is also a voter in the controller quorum.
     pub controller: bool,
     pub leaders: usize,
     pub replicas: usize,
-    /// Per second; `null` without metrics.
+    /// The broker's incoming bytes per second; `null` if its metrics are unavailable.
     pub bytes_in: Option<f64>,
     pub bytes_out: Option<f64>,
     pub log_directories: Vec<LogDirectory>,
@@ -48,7 +48,7 @@ pub struct LogDirectory {
     pub path: String,
     pub replicas: usize,
     pub size_bytes: i64,
-    /// Of the volume.
+    /// The total size in bytes of the volume that contains the log directory.
     pub total_bytes: Option<i64>,
     pub usable_bytes: Option<i64>,
     pub offline: bool,
@@ -105,7 +105,7 @@ pub struct TransactionPartition {
     pub partition: i32,
 }
 
-/// Fences the producer, which aborts its open transaction.
+/// A request to abort an open transaction by fencing its producer.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct AbortTransaction {

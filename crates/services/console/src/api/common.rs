@@ -21,7 +21,7 @@ impl<'de> Deserialize<'de> for Int64 {
     }
 }
 
-/// The body of every failed response, and the failure of one part of a response.
+/// The JSON body of an API error response. It also reports the failure of one item within an otherwise successful response.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ApiError {
@@ -31,7 +31,7 @@ pub struct ApiError {
     /// The name of Kafka's error code, such as `TOPIC_AUTHORIZATION_FAILED`.
     pub kafka_code: Option<String>,
     pub missing_acl: Option<Box<MissingAcl>>,
-    /// The part of the filter that is wrong.
+    /// The location of the error in the user's filter expression, if that is what is invalid.
     pub span: Option<Span>,
 }
 
@@ -40,13 +40,14 @@ pub struct ApiError {
 #[serde(rename_all = "snake_case")]
 pub enum ErrorKind {
     Invalid,
-    /// Show the sign-in page.
+    /// The caller is not authenticated. The UI should show the sign-in page.
     Unauthenticated,
     Forbidden,
     ReadOnly,
     NotFound,
     Conflict,
-    /// The shared scan budget is in use. Try again shortly.
+    /// The console has reached a concurrency limit, such as that for topic scans, or a broker quota has throttled its fetch. The client
+    /// should retry shortly.
     Busy,
     /// No broker, or no registry, responds.
     Unavailable,
@@ -59,11 +60,11 @@ pub enum ErrorKind {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct MissingAcl {
-    /// Such as `User:alice`.
+    /// The principal that lacks the ACL, such as `User:alice`.
     pub principal: String,
-    /// Such as `READ`.
+    /// The ACL operation that the user is not allowed to perform, such as `READ`.
     pub operation: String,
-    /// Such as `TOPIC`.
+    /// The type of the resource for which the user lacks an ACL, such as `TOPIC`.
     pub resource_type: String,
     pub resource_name: String,
 }
@@ -76,7 +77,7 @@ pub struct Span {
     pub end: usize,
 }
 
-/// Series over the same times, oldest first. A missing sample is `null`.
+/// The data for a chart: time series that share one list of timestamps, oldest first. A missing sample is `null`.
 #[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Chart {
@@ -113,16 +114,16 @@ pub struct Setting {
     pub overridden: bool,
     pub read_only: bool,
     pub sensitive: bool,
-    /// Such as `LONG`, `BOOLEAN` or `LIST`.
+    /// The type of the setting's value, such as `LONG`, `BOOLEAN` or `LIST`.
     pub value_type: String,
-    /// Plain text.
+    /// The setting's documentation, as plain text.
     pub doc: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SettingChanges {
-    /// `null` removes a setting.
+    /// The new values by setting name. A `null` value removes the setting.
     pub changes: std::collections::BTreeMap<String, Option<String>>,
     #[serde(default)]
     pub validate_only: bool,

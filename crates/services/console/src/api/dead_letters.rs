@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{ApiError, Int64};
 
-/// The options of the command with the same names.
+/// A request to redrive dead letters. Its fields correspond to the `headwater redrive` options of the same names.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct RedriveRequest {
@@ -25,22 +25,23 @@ pub struct RedriveRequest {
     pub allow_duplicates: Option<bool>,
     pub to: Option<String>,
     pub ignore_source: Option<bool>,
-    /// The old and the new text.
+    /// A search-and-replace edit to apply to each resent record: the text to find, and its replacement.
     pub replace: Option<(String, String)>,
-    /// `PATH=TEXT` sets, and `PATH` removes.
+    /// The edits to apply to each record before it is resent: `PATH=TEXT` sets the field at that path, and `PATH` alone removes it.
     pub edits: Option<Vec<String>>,
     pub keep_timestamps: Option<bool>,
     pub rate: Option<u32>,
-    /// Those of a preview, so that no letter is sent that it has not counted.
+    /// The end offsets, by partition, that an earlier preview returned. They keep the redrive from resending dead-letter records that the
+    /// preview did not count.
     pub end_offsets: Option<BTreeMap<i32, Int64>>,
 }
 
-/// A stream ends with `end` or `error`.
+/// An event that is streamed to the browser while dead-letter records are resent. The last event is `end` or `error`.
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum RedriveEvent {
-    /// At most five times a second.
+    /// A progress update for a running redrive, sent at most five times per second.
     Progress {
         read_offsets: u64,
         total_offsets: u64,
@@ -61,14 +62,15 @@ pub struct DeadLetters {
     pub filtered_out: u64,
     pub selected: u64,
     pub sent: u64,
-    /// The selected and the skipped letters.
+    /// The dead letters grouped by failure cause, including both those selected for resending and those skipped.
     pub causes: Vec<DeadLetterCause>,
     pub skipped: Vec<SkippedLetters>,
     pub targets: Vec<RedriveTarget>,
     pub warnings: Vec<String>,
-    /// The first edited value, before and after.
+    /// An example of the requested edit: the first value that it changes, before and after the change.
     pub edit_example: Option<(String, String)>,
-    /// False if a preview reached `scan.max.ms`, or if the services stop.
+    /// Whether all dead letters were examined. False if a preview reached the time limit `scan.max.ms`, or if the services are shutting
+    /// down.
     pub is_complete: bool,
     pub end_offsets: BTreeMap<i32, Int64>,
 }
@@ -88,7 +90,7 @@ pub struct DeadLetterCause {
 #[derive(Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SkippedLetters {
-    /// As in the command's JSON, such as `failed_again`.
+    /// Why the dead letters were skipped, such as `failed_again`. The names are the same as in the JSON output of the `redrive` command.
     #[cfg_attr(test, ts(type = "string"))]
     pub reason: headwater_redrive::SkipReason,
     pub letters: u64,
@@ -102,6 +104,6 @@ pub struct SkippedLetters {
 pub struct RedriveTarget {
     pub topic: String,
     pub records: u64,
-    /// Null if the topic's settings may not be read.
+    /// Whether the target topic is compacted; null if the user may not read its settings.
     pub is_compacted: Option<bool>,
 }

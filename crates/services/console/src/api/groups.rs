@@ -44,14 +44,15 @@ pub struct GroupSummary {
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Pace {
     CaughtUp,
-    /// `eta_ms` is that of the slowest partition.
+    /// The group is catching up. `eta_ms` is the estimated time until its slowest partition has no lag.
     CatchingUp {
         eta_ms: i64,
     },
-    /// It reads about as fast as records arrive.
+    /// The group consumes about as fast as records arrive.
     Steady,
     FallingBehind,
-    /// It has members, and this partition's offset has not moved although records wait. The record at `offset` is the next to read.
+    /// The group has members, but its committed offset in this partition has not advanced although there is lag. `offset` is the next
+    /// record to read.
     Stuck {
         since: i64,
         topic: String,
@@ -71,9 +72,9 @@ pub struct Group {
     pub assignor: String,
     pub members: Vec<Member>,
     pub partitions: Vec<GroupPartition>,
-    /// Newest first. `null` if the cluster does not report them, as Apache Kafka does not.
+    /// The group's rebalances, newest first. `null` if the cluster does not report them, which is the case for Apache Kafka.
     pub rebalances: Option<Vec<Rebalance>>,
-    /// The operations on the group that the caller lacks, of `READ` and `DELETE`.
+    /// Which of the permissions `READ` and `DELETE` the caller lacks on the group.
     pub denied: Vec<MissingAcl>,
 }
 
@@ -91,7 +92,7 @@ pub struct Member {
 pub struct GroupPartition {
     pub topic: String,
     pub partition: i32,
-    /// The id of the member that it is assigned to.
+    /// The id of the group member to which the partition is assigned, if any.
     pub member: Option<String>,
     /// The next offset to read.
     pub committed: Option<Int64>,
@@ -112,9 +113,9 @@ pub struct Rebalance {
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct ResetRequest {
     pub target: ResetTarget,
-    /// By default all topics in which the group has offsets.
+    /// The topic whose offsets are reset. By default, all topics for which the group has committed offsets.
     pub topic: Option<String>,
-    /// With `topic`; all by default.
+    /// The partitions of `topic` whose offsets are reset; all of them by default.
     pub partitions: Option<Vec<i32>>,
 }
 
@@ -132,10 +133,10 @@ pub enum ResetTarget {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ResetPlan {
-    /// The offsets can be changed only while this is 0.
+    /// The number of members in the group. Its offsets can be reset only while this is 0.
     pub members: usize,
     pub changes: Vec<OffsetChange>,
-    /// The sums over all partitions.
+    /// The number of offsets that the group would consume again after the reset, summed over all partitions.
     pub reads_again: i64,
     pub skips: i64,
 }
@@ -145,12 +146,13 @@ pub struct ResetPlan {
 pub struct OffsetChange {
     pub topic: String,
     pub partition: i32,
-    /// `null` is no committed offset.
+    /// The committed offset before the change; `null` if there is none.
     pub old: Option<Int64>,
     pub new: Option<Int64>,
 }
 
-/// The `changes` of a plan. It is refused with 409 if the group has members or an offset is no longer `old`.
+/// A request to apply the `changes` of an offset reset plan. It fails with HTTP 409 if the group has members, or if a committed offset no
+/// longer equals the plan's `old` value.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SetOffsets {

@@ -1,4 +1,5 @@
-//! The JSON API: its types, and in each file's header its routes. A test generates `web/src/lib/api/types.ts` from them.
+//! The request and response types of the console's JSON API. Each submodule's documentation lists its routes. A test generates
+//! `web/src/lib/api/types.ts` from these types.
 //!
 //! - All paths are below `/api`. A request body is `application/json` unless its route says otherwise.
 //! - Offsets and producer ids are text ([`Int64`]). Times are milliseconds since the epoch. Counts, sizes and rates are numbers.

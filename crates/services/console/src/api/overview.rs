@@ -28,14 +28,14 @@ pub enum Health {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Overview {
     pub health: Health,
-    /// Worst first.
+    /// The cluster's problems, the most severe first.
     pub problems: Vec<Problem>,
     pub brokers: usize,
     pub topics: usize,
     pub partitions: usize,
-    /// Per second; `null` before the second sample.
+    /// The number of incoming records per second; `null` until two samples have been taken.
     pub records_in: Option<f64>,
-    /// Per second; `null` without metrics.
+    /// The cluster's incoming bytes per second; `null` if metrics are unavailable.
     pub bytes_in: Option<f64>,
     pub bytes_out: Option<f64>,
     pub produce_p99_ms: Option<f64>,
@@ -43,7 +43,8 @@ pub struct Overview {
     pub disk_bytes: Option<i64>,
     /// The usable bytes of the fullest log directory.
     pub disk_free_bytes: Option<i64>,
-    /// At the growth of the last day; `null` if the logs do not grow or there is too little history.
+    /// The estimated days until the disk is full, at the last day's growth rate; `null` if the logs are not growing or there is too
+    /// little history.
     pub disk_days_left: Option<f64>,
     pub busiest_topics: Vec<BusyTopic>,
     pub groups_behind: Vec<GroupSummary>,
@@ -53,9 +54,9 @@ pub struct Overview {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Problem {
     pub severity: Health,
-    /// Such as "3 partitions have no leader".
+    /// A short description of the problem, such as "3 partitions have no leader".
     pub title: String,
-    /// Such as "Broker 2 is down."
+    /// A sentence that explains the problem's cause, such as "Broker 2 is down."
     pub cause: String,
     pub link: Link,
     #[cfg_attr(test, ts(type = "import('./platform').RecordLocation | null"))]
@@ -73,7 +74,7 @@ pub struct Rates {
 #[derive(Clone, Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct FindingsQuery {
-    /// Watches the traffic for ten seconds, which growing lag and tiny batches need.
+    /// Whether to observe the traffic for ten seconds first, which is needed to detect growing lag and tiny batches.
     #[serde(default)]
     pub watch: bool,
 }
@@ -86,11 +87,11 @@ pub struct Finding {
     pub title: String,
     pub evidence: String,
     pub advice: String,
-    /// A shell command whose words are quoted.
+    /// A suggested command for this finding, quoted so that it can be pasted into a shell.
     pub command: Option<String>,
 }
 
-/// The page that shows more.
+/// A link to the console page that has details on a problem.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "type", rename_all = "snake_case")]

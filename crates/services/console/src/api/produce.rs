@@ -14,7 +14,7 @@ use super::{ApiError, Int64};
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct NewRecord {
-    /// By default the key's partition (murmur2), or any for a null key.
+    /// The partition to produce to. If absent, it is chosen from the key's murmur2 hash, or arbitrarily for a null key.
     pub partition: Option<i32>,
     pub key: Input,
     pub value: Input,
@@ -28,7 +28,8 @@ pub struct NewHeader {
     pub value: Input,
 }
 
-/// The bytes of a key, value or header. Send what the user did not edit as `base64`.
+/// The content of a key, value or header to produce. The UI should send content that the user did not edit as `base64`, which preserves
+/// its bytes.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "type", rename_all = "snake_case")]
@@ -37,7 +38,7 @@ pub enum Input {
     Text {
         text: String,
     },
-    /// Checked, and sent as typed.
+    /// JSON text. It is checked for valid syntax, and then produced exactly as the user entered it.
     Json {
         text: String,
     },
@@ -53,10 +54,10 @@ pub enum Input {
     Int64 {
         text: String,
     },
-    /// JSON, converted.
+    /// JSON text, which is converted to MessagePack before it is produced.
     Msgpack {
         text: String,
-        /// As for `schema`.
+        /// When an existing record is edited: its original bytes, in Base64. They are used to preserve data that the JSON does not show.
         #[cfg_attr(test, ts(optional))]
         original: Option<String>,
     },
@@ -64,10 +65,10 @@ pub enum Input {
     Schema {
         id: i32,
         text: String,
-        /// Gives the context of the id. By default the topic's subject.
+        /// The subject in whose schema registry context the schema id is looked up. Defaults to the topic's subject.
         #[cfg_attr(test, ts(optional))]
         subject: Option<String>,
-        /// For an edit: the bytes before it, in Base64. What the JSON does not show is kept.
+        /// When editing a record: its original bytes, in Base64. Any content that the JSON does not show is preserved from them.
         #[cfg_attr(test, ts(optional))]
         original: Option<String>,
     },
@@ -83,21 +84,22 @@ pub struct Produced {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct RecordCheck {
-    /// Where the record would go; `null` for any partition.
+    /// The partition to which the record would be produced; `null` if it could be any partition.
     pub partition: Option<i32>,
     pub key_error: Option<String>,
     pub value_error: Option<String>,
     pub headers_error: Option<String>,
 }
 
-/// Produces records again, byte for byte, with a new timestamp.
+/// A request to produce byte-for-byte copies of existing records, with a new timestamp.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct CopyRecords {
     pub source_topic: String,
-    /// At most 1,000.
+    /// The records to copy; at most 1,000.
     pub records: Vec<RecordId>,
-    /// Write each to the partition of its source, not to that of its key. This is the default within one topic.
+    /// Whether each copied record keeps its original partition number instead of being partitioned by key. True by default when copying
+    /// within one topic.
     pub keep_partition: Option<bool>,
 }
 
@@ -111,21 +113,23 @@ pub struct RecordId {
 #[derive(Debug, Default, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct ImportQuery {
-    /// Detected if absent.
+    /// The format of the data to import. It is detected automatically if absent.
     pub format: Option<ImportFormat>,
     /// The field or column that becomes the key.
     pub key_field: Option<String>,
-    /// Encodes each value with this schema.
+    /// The id of the registered schema with which each imported value is encoded.
     pub schema_id: Option<i32>,
     /// Encodes each key with this schema.
     pub key_schema_id: Option<i32>,
     /// CSV columns to leave out, separated by commas.
     pub skip_columns: Option<String>,
-    /// Of the numbers in CSV.
+    /// The decimal separator used by numbers in the imported CSV file.
     pub decimal_separator: Option<DecimalSign>,
-    /// For a download: the keys choose the partitions.
+    /// When importing records that were downloaded from the console: whether they are partitioned by key instead of keeping their
+    /// original partitions.
     pub repartition: Option<bool>,
-    /// For a download: the records get the current time.
+    /// When importing records that were downloaded from the console: whether they get the current time instead of their original
+    /// timestamps.
     pub new_timestamps: Option<bool>,
     /// Only reads the file, and reports the format and the count.
     pub validate_only: Option<bool>,
@@ -143,17 +147,18 @@ pub enum DecimalSign {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ImportFormat {
-    /// A JSON Lines download, or the output of `consume --format json`. Bytes, order, partitions and timestamps are restored.
+    /// A JSON Lines file downloaded from the console, or the output of `consume --format json`. Importing it preserves the records'
+    /// bytes, order, partitions and timestamps.
     Download,
     /// JSON Lines, or one JSON array: each element is a value.
     Json,
-    /// With a header row. Without a schema, each row becomes a JSON object of strings.
+    /// CSV with a header row. Without a schema, each row becomes a JSON object whose values are strings.
     Csv,
     /// Each line is a value.
     Lines,
 }
 
-/// Nothing is written unless the whole input is valid.
+/// The result of producing several records in one console request. No record is written unless the whole input is valid.
 #[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ProducedMany {
@@ -164,6 +169,6 @@ pub struct ProducedMany {
     pub last: Option<Produced>,
     /// The first failure, if `written` is less than `records`.
     pub error: Option<ApiError>,
-    /// About parts of a file that may not mean what was intended.
+    /// Warnings about parts of the imported file that may be interpreted differently than the user intended.
     pub warnings: Vec<String>,
 }

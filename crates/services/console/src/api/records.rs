@@ -24,12 +24,12 @@ pub struct FilterQuery {
     pub text: String,
 }
 
-/// How a filter is understood.
+/// How the console parsed a record filter: its kind, and the words to highlight.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct FilterInfo {
     pub kind: FilterKind,
-    /// The texts to mark in the rows. Words match regardless of case.
+    /// The search terms to highlight in the result rows. Words match regardless of case.
     pub words: Vec<String>,
 }
 
@@ -56,28 +56,31 @@ pub enum Direction {
 #[derive(Debug, Default, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct ScanQuery {
-    /// `newest` (default), `oldest`, `time:MS`, `offset:N` (in each selected partition), `group:ID` or `cursor:CURSOR`.
+    /// Where the scan starts: `newest` (default), `oldest`, `time:MS`, `offset:N` (in each selected partition), `group:ID` or
+    /// `cursor:CURSOR`.
     pub start: Option<String>,
-    /// By default backward from `newest`, else forward.
+    /// The direction in which the topic is scanned. The default is backward if the scan starts at `newest`, and forward otherwise.
     pub direction: Option<Direction>,
-    /// Such as `0,3`; all by default.
+    /// The partitions to scan, as a comma-separated list such as `0,3`. By default, all partitions.
     pub partitions: Option<String>,
     pub filter: Option<String>,
-    /// The most rows: 200 by default, at most 1,000. For a download 10,000 by default, at most 1,000,000.
+    /// The maximum number of records to return: 200 by default, at most 1,000. For a download, it is 10,000 by default and at most
+    /// 1,000,000.
     pub limit: Option<usize>,
-    /// Only records from this time on.
+    /// Limits the scan to records with a timestamp at or after this time.
     pub from: Option<i64>,
     /// Only records before this time.
     pub to: Option<i64>,
-    /// Also aborted records and those of open transactions.
+    /// Whether the scan also returns the records of aborted and open transactions.
     pub uncommitted: Option<bool>,
-    /// With `key:`, `false` reads only the partitions to which the text of the key hashes. That misses keys with a schema.
+    /// Whether a search by `key:` reads all partitions. With `false`, it reads only those to which the key's text hashes, and so can miss
+    /// keys that were serialized with a schema.
     pub all_partitions: Option<bool>,
-    /// Only the latest record of each key, without deleted keys. Backward only.
+    /// Whether to return only the latest record of each key, omitting deleted keys. Requires a backward scan.
     pub latest: Option<bool>,
-    /// Fields that a shortened row keeps first: paths joined by `.`, separated by commas.
+    /// The fields to keep in preference to others when a record is shortened for display, as a comma-separated list of dotted paths.
     pub columns: Option<String>,
-    /// Detected for each record if absent.
+    /// The format in which to decode record keys. If absent, it is detected for each record.
     pub key_format: Option<Format>,
     pub value_format: Option<Format>,
 }
@@ -103,7 +106,8 @@ pub enum DownloadFormat {
     Csv,
 }
 
-/// To choose a format, `avro`, `protobuf` and `json_schema` all mean "through the registry".
+/// The format of a record's key or value. In a request, `avro`, `protobuf` and `json_schema` are equivalent: each means that the Schema
+/// Registry is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -124,31 +128,33 @@ pub enum Format {
     GroupRecord,
 }
 
-/// `start` comes first and `end` or `error` last.
+/// An event in the streamed response of a topic scan. The first event is `start`, and the last is `end` or `error`.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum ScanEvent {
     Start {
-        /// Where the scan begins. The scan in the other direction begins here too.
+        /// The cursor for the position at which this scan starts. It can also be used to scan from there in the opposite direction.
         cursor: String,
         direction: Direction,
         filter: FilterInfo,
-        /// The offsets of the selected partitions and time range: about the number of records.
+        /// The number of offsets in the selected partitions and time range, which approximates the number of records to scan.
         total: i64,
-        /// Set if `key:` narrowed the scan to these partitions. Offer `all_partitions`.
+        /// The partitions to which a `key:` filter narrowed the scan, if it did. The UI should then offer to repeat the scan with
+        /// `all_partitions`.
         key_partitions: Option<Vec<i32>>,
     },
     Row(Box<Row>),
-    /// Offsets that compaction removed, at their place among the rows. Only without a filter.
+    /// A range of offsets that compaction removed, reported in order between the scanned records. It is sent only for scans without a
+    /// filter.
     Gap {
         partition: i32,
         first_offset: Int64,
         count: i64,
     },
-    /// About four times a second. After Stop, its cursor continues the scan.
+    /// The scan's progress, sent about four times a second. It contains a cursor from which the scan can resume if the user stops it.
     Progress(Progress),
-    /// The scan continues without this partition.
+    /// Reading a partition failed. The scan continues with the other partitions.
     PartitionError {
         partition: i32,
         error: ApiError,
@@ -165,12 +171,12 @@ pub enum ScanEvent {
 #[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Progress {
-    /// Continues the scan after all rows sent so far.
+    /// The cursor with which a new request can resume the scan after the rows sent so far.
     pub cursor: String,
     pub scanned: u64,
     pub scanned_bytes: u64,
     pub matched: u64,
-    /// Records that could not be decoded, or on which the expression exceeded its cost.
+    /// The number of records that could not be decoded, or for which the filter expression exceeded its evaluation cost limit.
     pub undecodable: u64,
     /// The timestamp of the last record that was scanned.
     pub reached: Option<i64>,
@@ -183,9 +189,9 @@ pub struct Progress {
 pub enum EndReason {
     /// `limit` rows were sent.
     Limit,
-    /// No record is left in this direction.
+    /// There are no more records in the direction in which the topic is being read.
     Exhausted,
-    /// The bytes or the time of one scan are used up. Offer "Search further".
+    /// The scan reached its byte or time limit. The UI should offer "Search further".
     Budget,
 }
 
@@ -193,11 +199,12 @@ pub enum EndReason {
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum TailEvent {
-    /// At most four times a second, and without rows at the start and every five seconds.
+    /// New records of the topic being tailed, sent at most four times a second. An event without records is sent at the start and every
+    /// five seconds.
     Rows {
-        /// Oldest first, at most 100.
+        /// The new records, oldest first; at most 100.
         rows: Vec<Row>,
-        /// The records that were passed over since the last event to keep up.
+        /// The number of records that the live tail has skipped since its previous event in order to keep up with the topic.
         skipped: i64,
         cursor: String,
     },
@@ -210,7 +217,7 @@ pub enum TailEvent {
     },
 }
 
-/// A record, shortened to about 2 KB.
+/// One row of the console's record list: a preview of a record, truncated to about 2 KB.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Row {
@@ -238,13 +245,14 @@ pub enum TransactionOutcome {
 pub struct Preview {
     pub format: Format,
     pub size: usize,
-    /// Text, JSON or hex digits. Empty for a value that has `fields`.
+    /// The previewed content as text, JSON or hex digits. Empty if the content is listed field by field in `fields`.
     pub text: String,
-    /// The leaves of a value that is an object, in its order. An array is one leaf.
+    /// If the value is an object, its fields with nested objects flattened, in their original order. An array counts as a single field.
     pub fields: Vec<Field>,
     pub truncated: bool,
     pub schema: Option<SchemaRef>,
-    /// Why the chosen or announced format does not fit. The bytes are then shown as text or hex.
+    /// Why the data cannot be decoded in the format that the user selected or the record indicates. The bytes are then shown as text or
+    /// hex.
     pub error: Option<String>,
 }
 
@@ -253,7 +261,7 @@ pub struct Preview {
 pub struct Field {
     pub path: Vec<String>,
     pub kind: FieldKind,
-    /// A string without its quotes; anything else as JSON.
+    /// The field's value as text: a string is unquoted, and any other value is JSON.
     pub text: String,
 }
 
@@ -282,7 +290,7 @@ pub struct HeaderPreview {
 pub struct SchemaRef {
     /// `null` if the record names its schema by GUID and the registry reports no id.
     pub id: Option<i32>,
-    /// The record's or message's name.
+    /// The name of the schema's Avro record or Protobuf message.
     pub name: Option<String>,
     pub subject: Option<String>,
     pub version: Option<i32>,
@@ -294,9 +302,10 @@ pub struct SchemaRef {
 pub struct Content {
     pub format: Format,
     pub size: usize,
-    /// JSON for `json`, `avro`, `protobuf`, `json_schema`, `msgpack` and `integer`: parse it without losing digits. Else text or hex.
+    /// The decoded content. For the formats `json`, `avro`, `protobuf`, `json_schema`, `msgpack` and `integer` it is JSON, whose numbers
+    /// the client must parse without losing precision. For other formats it is plain text or hex.
     pub text: String,
-    /// The exact bytes; `null` for the format `null`.
+    /// The exact bytes of the key, value or header value, in Base64; `null` if it is null.
     pub base64: Option<String>,
     /// The length of the registry's prefix: a magic byte, four bytes of id, then Protobuf's message indexes.
     pub prefix_bytes: usize,
@@ -339,11 +348,11 @@ pub struct Batch {
     pub producer_epoch: Option<i16>,
 }
 
-/// The records of one partition with exactly this record's key.
+/// The history of one key: the records in a partition that have the same key as the record that the user selected.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct KeyHistory {
-    /// Newest first; at most 100, and about 4 MB.
+    /// The records with this key, newest first. The list is limited to 100 records and about 4 MB.
     pub versions: Vec<KeyVersion>,
     /// Whether the whole partition was read.
     pub complete: bool,
@@ -362,15 +371,16 @@ pub struct KeyVersion {
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct TimelineQuery {
     pub partitions: Option<String>,
-    /// By default the time of the oldest record.
+    /// The start of the timeline's time range. The default is the timestamp of the oldest record.
     pub from: Option<i64>,
-    /// By default just after the newest record.
+    /// The end of the timeline's time range. The default is just after the newest record.
     pub to: Option<i64>,
-    /// 100 by default, at most 200.
+    /// The number of time buckets in the timeline: 100 by default, at most 200.
     pub buckets: Option<usize>,
 }
 
-/// Records over time, estimated from offsets. Bucket `i` begins at `from + i * bucket_ms`. An empty topic has no counts.
+/// A histogram of a topic's record counts over time, estimated from offsets. Bucket `i` begins at `from + i * bucket_ms`. For an empty
+/// topic, the list of counts is empty.
 #[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Timeline {

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct SchemaQuery {
-    /// Gives the context of the id. Without it, the default context.
+    /// A subject that selects the schema context in which the schema id is looked up. Without it, the default context is used.
     pub subject: Option<String>,
 }
 
@@ -26,9 +26,9 @@ pub struct SchemaOutline {
     /// `AVRO`, `PROTOBUF` or `JSON`.
     pub schema_type: String,
     pub name: Option<String>,
-    /// Nested fields follow their parent.
+    /// The schema's fields as a flat list, in which nested fields follow their parent.
     pub fields: Vec<SchemaField>,
-    /// A value as JSON, to start the produce form with.
+    /// An example value for the schema, as JSON, which prefills the console's form for producing a record.
     pub example: String,
 }
 
@@ -36,11 +36,11 @@ pub struct SchemaOutline {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct SchemaField {
     pub path: Vec<String>,
-    /// Such as `string`, `null | long` or `array<Leg>`.
+    /// The field's type, such as `string`, `null | long` or `array<Leg>`.
     pub field_type: String,
-    /// Such as `timestamp-millis` or `decimal(9,2)`.
+    /// The field's logical type, such as `timestamp-millis` or `decimal(9,2)`.
     pub logical_type: Option<String>,
-    /// As JSON.
+    /// The field's default value, as JSON.
     pub default: Option<String>,
     pub doc: Option<String>,
 }

@@ -37,7 +37,7 @@ pub struct SessionDetails {
     pub groups: Vec<String>,
     /// Where single sign-on begins, if it is configured.
     pub sign_on_url: Option<String>,
-    /// Why it has just failed. It is reported once.
+    /// The reason why the last single sign-on attempt failed. It is returned only once.
     pub sign_on_failure: Option<String>,
 }
 
@@ -73,11 +73,11 @@ pub struct Cluster {
     pub has_registry: bool,
     /// Whether the nodes have Headwater's metrics endpoint. Without it there are no byte rates, latencies or rebalance causes.
     pub has_metrics: bool,
-    /// The operations on the cluster that the caller lacks.
+    /// The cluster operations for which the caller is not authorized.
     pub denied: Vec<MissingAcl>,
 }
 
-/// For the command palette.
+/// The topic names, group ids and broker ids that the console's command palette offers.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Names {
@@ -92,7 +92,7 @@ pub struct Names {
 pub struct SavedSearch {
     pub name: String,
     pub topic: String,
-    /// The query of the page's address, without `?`.
+    /// The query string of the search page's URL, without the leading `?`.
     pub query: String,
 }
 

@@ -25,7 +25,7 @@ use super::{ApiError, GroupPartition, GroupSummary, Int64, MissingAcl};
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct TopicName {
     pub name: String,
-    /// Kafka's internal topics, and names that begin with `_`.
+    /// Whether the topic is one of Kafka's internal topics or has a name that begins with `_`.
     pub internal: bool,
     pub partitions: usize,
     pub replication_factor: usize,
@@ -36,31 +36,32 @@ pub struct TopicName {
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct TopicStatsRequest {
-    /// At most 1,000.
+    /// The names of the topics for which statistics are requested; at most 1,000.
     pub names: Vec<String>,
 }
 
-/// A figure is `null` if it is not known, or the caller may not see it.
+/// A topic's statistics. A value is `null` if it is unknown or the caller is not authorized to see it.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct TopicStats {
     pub name: String,
-    /// End offsets minus start offsets, so compacted records and transaction markers count.
+    /// The record count, estimated as end offsets minus start offsets. It therefore includes transaction markers and records that
+    /// compaction has removed.
     pub records: Option<i64>,
-    /// Of one replica of each partition.
+    /// The topic's size in bytes, counting one replica of each partition.
     pub size_bytes: Option<i64>,
     /// Records per second.
     pub rate: Option<f64>,
-    /// The rate over the last hour.
+    /// The topic's rate of produced records over the last hour, as points for a small chart.
     pub sparkline: Vec<Option<f64>>,
     /// The largest record timestamp.
     pub last_write: Option<i64>,
-    /// -1 is forever.
+    /// The topic's retention time in milliseconds; -1 means unlimited.
     pub retention_ms: Option<i64>,
     pub compacted: bool,
-    /// False if `cleanup.policy` has only `compact`.
+    /// Whether the topic's records can be deleted on request. False if `cleanup.policy` is only `compact`.
     pub can_be_emptied: bool,
-    /// The groups with offsets in it, largest lag first.
+    /// The groups that have committed offsets for this topic, largest lag first.
     pub readers: Vec<Reader>,
 }
 
@@ -94,7 +95,7 @@ pub struct TopicTiers {
     pub problems: Vec<String>,
 }
 
-/// The leader's figures, or `null` where they are not known.
+/// A partition's tiered storage statistics, as reported by its leader. Unknown values are `null`.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct PartitionTiers {
@@ -121,7 +122,7 @@ pub struct Partition {
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct CreateTopic {
     pub name: String,
-    /// The broker's default if absent.
+    /// The partition count of the new topic. If absent, the broker's default is used.
     pub partitions: Option<i32>,
     pub replication_factor: Option<i16>,
     pub settings: Option<BTreeMap<String, String>>,
@@ -135,15 +136,15 @@ pub struct AddPartitions {
     pub total: i32,
 }
 
-/// Deletes all records.
+/// A request to delete all records of a topic, or of some of its partitions.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct EmptyTopic {
-    /// All if absent.
+    /// The partitions whose records are deleted; all of the topic's partitions if absent.
     pub partitions: Option<Vec<i32>>,
 }
 
-/// A group that reads the topic. The summary counts only this topic.
+/// A consumer group that reads the topic. The figures in its summary cover only this topic's partitions.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct TopicGroup {

@@ -1,4 +1,5 @@
-//! Rates, sizes and lag over time. A task samples the cluster with the services' credentials, from the console's first use on.
+//! The history of rates, sizes and lag that the console shows. A background task, started when the console is first used, samples the
+//! cluster with the services' credentials.
 
 mod pace;
 mod sampler;

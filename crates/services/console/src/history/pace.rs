@@ -48,8 +48,8 @@ impl Track {
         read.map(|read| read.max(0))
     }
 
-    /// Since when the group has been stuck in this partition. Only sampled time counts, and only while the committed offset is
-    /// unchanged.
+    /// Returns the time since which the group has had lag in this partition without its committed offset advancing; `None` unless the
+    /// samples show this for at least `stuck_ms`.
     pub(crate) fn stuck_since(&self, position: &Position, stuck_ms: i64) -> Option<i64> {
         let last = self
             .samples

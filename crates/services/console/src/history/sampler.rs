@@ -218,7 +218,8 @@ pub(super) async fn sample_groups(
     recent.tracks.retain(|id, _| ids.contains(&**id));
     recent.groups = Arc::new(sample);
     drop(recent);
-    // Drop the history of unlisted groups only if the store is full, because their coordinator may just be down.
+    // Drop the history of groups missing from the latest listing only if the history store is full. Such a group may still exist, with
+    // its coordinator temporarily down.
     lock(&history.store).make_room(Scope::Group, |id| ids.contains(id));
     Ok(())
 }

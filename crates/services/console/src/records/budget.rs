@@ -11,7 +11,7 @@ use crate::error::Result;
 
 /// How long a request to read records waits when the concurrency limit is reached.
 const MAX_WAIT: Duration = Duration::from_secs(5);
-/// The most live tails that decode and filter at one moment.
+/// The maximum number of live topic tails that may decode and filter records concurrently.
 const MAX_ACTIVE_TAILS: usize = 2;
 
 /// The row, byte and time limits of one topic scan.

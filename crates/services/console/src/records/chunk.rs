@@ -34,7 +34,8 @@ pub(crate) struct Source {
     pub(crate) last_stable_offset: i64,
     /// The first offset on the leader's disk, or 0 if it was not looked up.
     pub(crate) local_start_offset: i64,
-    /// How long [`Source::fetch`] repeats a request whose records exist but were not returned.
+    /// How long [`Source::fetch`] keeps retrying when records exist but the broker returns none, as happens while it downloads them from
+    /// remote storage.
     pub(crate) download_timeout: Duration,
 }
 
@@ -173,7 +174,7 @@ impl Entry {
     }
 }
 
-/// A record's bytes.
+/// The raw key, value and headers of a fetched record.
 #[derive(Clone, Copy)]
 pub(crate) struct Stored<'a> {
     pub(crate) key: Option<&'a [u8]>,
@@ -208,7 +209,8 @@ pub(crate) struct Chunk {
 }
 
 impl Chunk {
-    /// A response's remaining batches are left for the next fetch when it has decompressed to this much.
+    /// The limit on the decompressed bytes taken from one Fetch response. Once it is reached, the remaining batches are left for the next
+    /// fetch.
     const MAX_APPENDED: usize = 8 << 20;
 
     pub(crate) fn stored(&self, entry: &Entry) -> Stored<'_> {

@@ -1,4 +1,4 @@
-//! The formats of downloads. `headwater-import` reads the JSON Lines.
+//! The file formats in which the console exports records. The JSON Lines format can be read back by `headwater-import`.
 
 use std::borrow::Cow;
 
@@ -15,11 +15,11 @@ use crate::stream::push_line;
 /// The header row of a CSV download. It starts with a byte order mark, without which Excel does not read UTF-8.
 pub(crate) const CSV_HEADER: &str = "\u{feff}partition,offset,timestamp,key,value,headers\r\n";
 
-/// Appends one record of a partition.
+/// A function that formats one record and appends it to a download's output buffer.
 pub(crate) type Push = fn(&mut Vec<u8>, &mut Decoder, i32, &Entry, Stored<'_>);
 
-/// One record in a JSON Lines download. `NAME_base64` is present unless the original bytes can be recovered from `NAME`, as a string's
-/// UTF-8 or as the exact text of an object or array.
+/// One record in a JSON Lines download. A field such as `value` is accompanied by its raw bytes in `value_base64`, unless those bytes
+/// equal the UTF-8 of its JSON string or the exact text of its JSON object or array.
 #[derive(Serialize)]
 struct Line {
     partition: i32,
@@ -135,7 +135,7 @@ pub(crate) fn push_csv(
     );
 }
 
-/// A quoted cell. An apostrophe in front keeps a spreadsheet from running it as a formula.
+/// Quotes a CSV cell. Text that looks like a formula gets a leading apostrophe, so that a spreadsheet does not execute it.
 fn cell(text: &str) -> String {
     let is_number =
         text.strip_prefix('-').is_some_and(|rest| rest.bytes().all(|it| it.is_ascii_digit() || it == b'.'));

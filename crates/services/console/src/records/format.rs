@@ -20,15 +20,17 @@ use crate::api::{ApiError, Content, ErrorKind, Format, SchemaRef};
 use crate::error::Result;
 use crate::registry::Registry;
 
-/// The most schemas that one scan looks up. Binary data that begins with a zero looks like a new schema id in every record.
+/// The maximum number of schemas that one scan looks up. Without a limit, binary data that begins with a zero byte could cause a lookup
+/// of a different schema id for every record.
 const MAX_SCHEMAS: usize = 200;
-/// Decoded MessagePack takes up to 40 times its size.
+/// The maximum size of a MessagePack value that is decoded. The decoded value needs up to 40 times as much memory.
 const MAX_MSGPACK_BYTES: usize = 2 << 20;
 const MAX_MSGPACK_DEPTH: usize = 100;
 
 pub(crate) struct Decoded<'a> {
     pub(crate) format: Format,
-    /// Empty for hex, of which rows need only the beginning.
+    /// The decoded key or value as text. Empty for the hex format, because a row of the record list needs only the beginning of the hex
+    /// dump.
     pub(crate) text: Cow<'a, str>,
     pub(crate) prefix_bytes: usize,
     pub(crate) schema: Option<SchemaRef>,
@@ -40,7 +42,7 @@ impl<'a> Decoded<'a> {
         Self { format, text: text.into(), prefix_bytes: 0, schema: None, error: None }
     }
 
-    /// Without the registry.
+    /// Detects the format of a key or value from its bytes alone, without using the schema registry.
     pub(crate) fn detect(bytes: Option<&'a [u8]>, is_key: bool) -> Self {
         let Some(bytes) = bytes else { return Self::new(Format::Null, "") };
         match as_text(bytes) {
@@ -74,7 +76,7 @@ pub(crate) struct Decoder {
     registry: Result<Arc<Registry>>,
     key_format: Option<Format>,
     value_format: Option<Format>,
-    /// By subject and id.
+    /// The cached results of schema lookups, by subject and schema id.
     schemas: HashMap<(String, SchemaId), Result<KnownSchema>>,
 }
 
@@ -94,7 +96,7 @@ impl Decoder {
         Self { topic: topic.to_owned(), registry, key_format, value_format, schemas: HashMap::new() }
     }
 
-    /// Lets a live tail recover from a registry that was down.
+    /// Removes failed schema lookups from the cache, so that a live tail retries them after a schema registry outage.
     pub(crate) fn forget_failures(&mut self) {
         self.schemas.retain(|_, schema| schema.is_ok());
     }
@@ -115,7 +117,8 @@ impl Decoder {
         )
     }
 
-    /// For a filter: the JSON of a binary format, `Err` if it cannot be decoded, and `None` where the bytes are searched as they are.
+    /// Decodes a binary key or value to JSON, so that a search filter can match it. Returns `Some(Err(()))` if decoding fails, and `None`
+    /// if the raw bytes should be searched instead.
     pub(crate) fn convert(
         &mut self,
         part: Part,
@@ -227,7 +230,8 @@ impl Decoder {
 
 type Conversion<'a> = std::result::Result<Decoded<'a>, String>;
 
-/// UTF-8 with few control characters. Many small integers are valid UTF-8 too.
+/// Returns the bytes as text if they are valid UTF-8 with few control characters. UTF-8 validity alone is not enough, because many small
+/// binary integers are valid UTF-8 too.
 pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
     let controls = bytes.iter().filter(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace()).count();
     str::from_utf8(bytes).ok().filter(|text| !text.starts_with('\0') && controls * 8 < bytes.len().max(1))
@@ -276,7 +280,7 @@ fn msgpack(bytes: &[u8]) -> Conversion<'static> {
     ))
 }
 
-/// Binary and extension values become hex, and map keys text.
+/// Serializes a MessagePack value as JSON. Binary and extension values become hexadecimal strings, and map keys are converted to strings.
 pub(super) struct AsJson<'a>(pub &'a rmpv::Value);
 
 pub(super) fn msgpack_key(key: &rmpv::Value) -> String {

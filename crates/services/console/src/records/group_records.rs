@@ -1,4 +1,5 @@
-//! The records of `__consumer_offsets` as JSON. Offset commits get fields that a filter can use; other types get one text.
+//! Decodes `__consumer_offsets` records as JSON. Offset commits become separate fields that a filter can use; other record types become a
+//! single string.
 
 use headwater_protocol::FrameError;
 use headwater_protocol::group::{RecordKey, RecordValue};

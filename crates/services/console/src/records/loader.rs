@@ -9,7 +9,7 @@ use super::chunk::{Chunk, Source};
 use crate::api::Direction;
 use crate::error::Result;
 
-/// The first fetch is small, so that the first rows do not depend on the size of the log.
+/// The size of a scan's first fetch. It is small, so that the first records appear quickly however large the log is.
 const FIRST_FETCH_BYTES: usize = 64 << 10;
 const FIRST_WINDOW: i64 = 64;
 const GROWTH: usize = 4;
@@ -54,7 +54,8 @@ impl Loader {
         (self, chunk)
     }
 
-    /// Sizes the next fetch so that, decompressed, it takes at most half of a chunk's memory.
+    /// Adjusts the next fetch size from the last fetch's compression ratio, so that the decompressed records use at most half of the
+    /// loader's memory limit.
     fn adapt(&mut self, fetched_bytes: usize, memory: usize) {
         let fitting = fetched_bytes.saturating_mul(self.max_bytes / 2) / memory.max(fetched_bytes).max(1);
         self.fetch_bytes = (self.fetch_bytes * GROWTH).min(fitting).max(1);

@@ -32,7 +32,7 @@ pub(crate) fn filter_info(filter: &Filter) -> FilterInfo {
     FilterInfo { kind, words: filter.words() }
 }
 
-/// Leaves in `topic` only the partitions of a list such as `0,3`.
+/// Removes from `topic` all partitions that are not in a comma-separated list such as `0,3`.
 pub(crate) fn select_partitions(topic: &mut TopicMetadata, list: Option<&str>) -> Result<()> {
     let Some(list) = list.filter(|list| !list.trim().is_empty()) else { return Ok(()) };
     let parse = |text: &str| {
@@ -231,7 +231,7 @@ impl Plan {
         format_cursor(self.partitions.iter().map(|it| (it.source.partition, it.position)))
     }
 
-    /// About the number of records in the time range.
+    /// Estimates the number of records in the scan's time range.
     pub(crate) fn total(&self) -> i64 {
         self.partitions.iter().map(|it| it.estimate).sum()
     }

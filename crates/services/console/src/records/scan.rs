@@ -324,7 +324,7 @@ fn count(progress: &mut Progress, entry: &Entry) {
     progress.reached = Some(entry.timestamp);
 }
 
-/// Whether a record matches, and whether it could not be decoded or evaluated.
+/// Applies a filter to a record. Returns two flags: whether the record matches, and whether decoding or filter evaluation failed.
 fn apply(
     filter: &Filter,
     decoder: &mut Decoder,

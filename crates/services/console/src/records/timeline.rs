@@ -15,8 +15,8 @@ use crate::log_bounds::LogBounds;
 
 const DEFAULT_BUCKETS: usize = 100;
 const MAX_BUCKETS: usize = 200;
-/// The maximum number of timestamp lookups for one timeline. Each bucket needs one per partition, so topics with many partitions get
-/// fewer buckets.
+/// The maximum number of offset lookups by timestamp for one topic's record timeline. Each time bucket needs one lookup per partition, so
+/// topics with many partitions get fewer buckets.
 const MAX_LOOKUPS: usize = 20_000;
 const MAX_CACHED: usize = 256;
 

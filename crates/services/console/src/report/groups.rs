@@ -70,7 +70,8 @@ pub(super) fn problem(group: &GroupSummary, others: &Report) -> Option<Problem> 
             let record = RecordLocation::new(topic, *partition, offset.0);
             Some(Problem::new(ProblemKind::GroupStuck, &subject()?, "is stuck", &detail).at(Some(record)))
         }
-        // Report a large lag even if its trend is unknown, because a command may get only the first sample.
+        // Report a large lag even if its trend is unknown, because a CLI command may request this report when only one offset sample
+        // exists.
         Pace::Unknown => behind(""),
         Pace::FallingBehind => behind(" and grows"),
         // Report lag without members only for share groups: an empty consumer group is often a finished job, but a queue without

@@ -277,8 +277,8 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), member, operation),
         false => StandardAuthorizer(config).authorize_by(acls.iter(), member, operation),
     };
-    // If the ACLs deny access to the caller, also ask the broker, which accounts for super users. The broker cannot be queried for other
-    // principals.
+    // If the checked principal is the caller and the ACLs deny it, also ask the broker, which knows the super users. The broker reports
+    // only the caller's own permissions.
     let resource = match kind {
         AclResourceType::Topic => Some(headwater_host::Resource::Topic(&name)),
         AclResourceType::Cluster => Some(headwater_host::Resource::Cluster),

@@ -14,7 +14,7 @@ use crate::clock::now_ms;
 use crate::console::Call;
 use crate::error::Result;
 
-/// The shortest observation time that detects growing lag.
+/// How long the console's diagnostic checks observe the cluster: the shortest time in which they can detect growing consumer lag.
 const WATCH: Duration = Duration::from_secs(10);
 const NEEDED: (AclOperation, Resource<'_>) = (AclOperation::Describe, Resource::Cluster);
 

@@ -74,7 +74,7 @@ async fn find(call: &Call, id: &str) -> Result<GroupState> {
     }
 }
 
-/// The bit set of the caller's operations on a group.
+/// Requests the operations that the caller is authorized to perform on a group, as Kafka's bit set.
 async fn authorized_operations(call: &Call, group: &GroupState) -> Result<i32> {
     use headwater_client::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
     let (target, ids, is_consumer) =

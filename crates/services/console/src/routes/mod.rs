@@ -33,7 +33,7 @@ use crate::assets;
 use crate::console::Console;
 use crate::error::Result;
 
-/// The response of a change that has nothing to report.
+/// The HTTP status for a successful change that has no response body.
 const DONE: StatusCode = StatusCode::NO_CONTENT;
 
 pub(crate) fn is_import(path: &str) -> bool {
@@ -54,7 +54,7 @@ pub(crate) fn router(console: Arc<Console>) -> Router {
     Router::new().nest("/api", api).fallback(assets::serve).with_state(console)
 }
 
-/// The routes that need no credentials.
+/// Whether `path` is one of the session and sign-in routes, which need no credentials.
 pub(crate) fn is_session(path: &str) -> bool {
     matches!(path, "/api/session" | "/api/session/oidc" | "/api/session/oidc/callback")
 }

@@ -28,7 +28,7 @@ const MAX_PROBLEMS: usize = 50;
 /// long.
 const LONG_TRANSACTION_MS: i64 = 300_000;
 const DAY_MS: i64 = 86_400_000;
-/// The least history from which the disks' growth is extrapolated.
+/// The minimum length of metric history, in milliseconds, that is needed to forecast disk usage.
 const MIN_GROWTH_MS: i64 = 3_600_000;
 const CLUSTER: (Scope, &str) = (Scope::Cluster, "");
 
@@ -311,7 +311,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
         produce_p99_ms: nodes.iter().flatten().filter_map(|it| it.produce_ms[1]).reduce(f64::max),
         disk_bytes,
         disk_free_bytes: free().min(),
-        // The estimate assumes that all log directories grow at the same rate.
+        // Estimate the days until the first log directory is full, assuming that all log directories grow at the same rate.
         disk_days_left: free()
             .min()
             .zip(growth)

@@ -1,4 +1,4 @@
-//! Writing records: from the form, from a file, or as copies.
+//! The console's routes for producing records: entered in a form, imported from a file, or copied from existing records.
 
 use std::time::Duration;
 

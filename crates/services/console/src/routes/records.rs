@@ -33,7 +33,7 @@ const MAX_DOWNLOAD_TIME: Duration = Duration::from_secs(600);
 const MAX_KEY_VERSIONS: usize = 100;
 const MAX_KEY_HISTORY_BYTES: usize = 4 << 20;
 const MAX_KEY_HISTORY_TIME: Duration = Duration::from_secs(3);
-/// Output is sent in pieces of this size, and with each report of progress.
+/// The number of buffered response bytes at which a chunk is sent. The buffer is also sent with each progress report.
 const PIECE_BYTES: usize = 32 << 10;
 
 /// Parses a filter expression on a blocking thread, because parsing can take milliseconds.
@@ -46,7 +46,7 @@ pub(super) async fn check_filter(_: Call, Query(query): Query<FilterQuery>) -> R
     Ok(Json(filter_info(&*filter_of(Some(&query.text)).await?)))
 }
 
-/// The response of a scan, written from its blocking thread.
+/// Streams the results of a topic scan into the HTTP response. It is used from the scan's blocking thread.
 struct Output {
     call: Call,
     sender: Sender,
@@ -183,7 +183,8 @@ pub(super) async fn timeline(
     Ok(Json(call.console.timelines.get(&call.kafka, topic, &query).await))
 }
 
-/// Returns a function that creates the fetch source of a topic's partition, with its last stable offset.
+/// Looks up a topic's metadata and last stable offsets. Returns a function that, given a partition index, creates the `Source` from which
+/// that partition's records are fetched.
 pub(super) async fn sources(
     call: &Call,
     name: &str,

@@ -1,4 +1,5 @@
-//! The registry's REST API on the console's origin, and schemas as tables of fields.
+//! Console routes that expose the schema registry's REST API under the console's own URL, and that describe a schema as a table of
+//! fields.
 
 use axum::Json;
 use axum::body::Bytes;

@@ -1,4 +1,4 @@
-//! The SQL service's API on the console's origin, with the caller's credentials.
+//! Proxies the SQL service's API under the console's own origin, forwarding the caller's credentials.
 
 use axum::body::Bytes;
 use axum::extract::Path;

@@ -26,7 +26,7 @@ struct BrokerTopicStats {
     newest: Offsets,
     sizes: HashMap<TopicPartition, i64>,
     settings: HashMap<String, HashMap<String, String>>,
-    /// The lag by topic and group.
+    /// The consumer lag of each group that reads a topic, keyed by topic name and then by group id.
     readers: HashMap<String, BTreeMap<String, i64>>,
 }
 

@@ -114,7 +114,7 @@ pub(super) async fn history(
 ) -> Result<Json<Chart>> {
     call.kafka.topic(&name).await?;
     let mut chart = call.console.history.chart((Scope::Topic, &name), &["records_in", "size_bytes"], &query);
-    // Hide the size series without DESCRIBE on the cluster, because the sizes come from DescribeLogDirs.
+    // Hide the topic's size history from a user who lacks DESCRIBE on the cluster, because the sizes come from DescribeLogDirs.
     if !call.caller.may(AclOperation::Describe, headwater_host::Resource::Cluster).await? {
         chart.series[1].values.fill(None);
     }

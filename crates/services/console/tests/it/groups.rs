@@ -153,8 +153,8 @@ fn a_share_group_has_members_and_lag_and_can_be_reset() {
     // The share group starts at the log end offset as of its first fetch, so produce until a record arrives.
     let mut records = 0;
     while block_on(consumer.poll(Duration::from_millis(200))).unwrap().is_empty() {
-        // Backdate this record, because the time lag may be measured from it: as in Kafka, the stored start offset predates the last
-        // acknowledgement.
+        // Give this record an old timestamp, because the group's time lag may be measured from it: as in Kafka, the stored share start
+        // offset does not yet reflect the last acknowledgement.
         world.produce([Record::new("t", "a").with_timestamp(now_ms() - 60_000)]);
         records += 1;
     }

@@ -1,4 +1,4 @@
-//! The console's report, the base path, reassignments, and an existing Connect cluster.
+//! Tests of the console's report, its URL base path, partition reassignments, and its use of an existing Connect cluster.
 
 use std::time::Duration;
 
@@ -106,7 +106,7 @@ fn impossible_and_stale_reassignments_are_refused() {
     world.send("DELETE /topics/t/reassignment", Value::Null).ok();
 }
 
-/// Responds as a Java worker with one failed sink, to the user `a` with the password `b`.
+/// An HTTP handler that mocks a Java Connect worker with one failed sink connector. It requires the user `a` and the password `b`.
 async fn java_worker(uri: Uri, headers: HeaderMap) -> Result<Json<Value>, StatusCode> {
     headers.get("authorization").filter(|it| *it == "Basic YTpi").ok_or(StatusCode::UNAUTHORIZED)?;
     let config = json!({"connector.class": "a.Sink", "topics": "t", "pin": "s3cret", "db.password": "s3cret", "url": "db://u:s3cret@h"});

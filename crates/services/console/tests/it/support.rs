@@ -118,7 +118,8 @@ impl World {
         self.host.as_ref().unwrap().url()
     }
 
-    /// Sends a request, and returns the response's head and the rest of the connection. HTTP/1.0 has no chunks.
+    /// Sends a request, and returns the response's status line and headers, and a reader for its body. It uses HTTP/1.0, so that the body
+    /// is not chunked.
     pub fn open(&self, line: &str, headers: &str, body: &[u8]) -> (String, BufReader<TcpStream>) {
         let mut stream = TcpStream::connect(self.url().split_once("://").unwrap().1).unwrap();
         stream.set_read_timeout(Some(PATIENCE)).unwrap();

@@ -109,7 +109,7 @@ impl Auditor {
     }
 }
 
-/// The event for an administrative action that ended with this status.
+/// Builds the audit event for an administrative action, deriving its outcome from the HTTP status.
 #[must_use]
 pub fn change(action: &str, status: StatusCode) -> Event {
     let event = match status.as_u16() {

@@ -1,4 +1,4 @@
-//! Produces the services' audit events. The brokers create the topic.
+//! Writes the audit events of the hosted HTTP services to the audit topic, which the brokers create.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use crate::tasks::Tasks;
 
 /// The interval at which buffered audit events are produced.
 const INTERVAL: Duration = Duration::from_millis(250);
-/// How long writes fail before a warning, and the time between warnings.
+/// How long audit log writes must keep failing before a warning is logged, and the interval at which it is repeated.
 const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 /// How long a shutdown waits for the last writes.
 const STOP_TIMEOUT: Duration = Duration::from_secs(1);

@@ -11,7 +11,7 @@ use crate::error::HttpError;
 
 /// The deepest nesting of arrays and objects in a JSON body.
 const MAX_JSON_DEPTH: usize = 100;
-/// All bodies in memory together may be this many times `max.request.bytes`.
+/// The limit on the total size of all HTTP request bodies in memory, as a multiple of `max.request.bytes`.
 const MAX_FULL_BODIES: usize = 16;
 
 pub(super) struct BodyReader {

@@ -19,7 +19,8 @@ use crate::context::{Common, Context};
 use crate::reports;
 use crate::service::Service;
 
-/// How long a scrape waits for a broker to authorize it. The unrestricted metrics are also served during an outage.
+/// How long a metrics scrape waits for a broker to authorize it. Metrics that need no authorization are served even if no broker
+/// responds.
 const AUTHORIZATION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The host's built-in HTTP routes, defined as a service so that they get the same request checks and limits as all others.

@@ -31,7 +31,7 @@ use crate::tls::ServerTls;
 const MAX_HEAD_BYTES: usize = 64 << 10;
 /// The most connections above the limit that get a 503. Further ones are closed at once.
 const MAX_EXCESS: usize = 64;
-/// The time for a TLS handshake, and for the request of a connection above the limit.
+/// The timeout for a TLS handshake. It also limits how long a connection that exceeds the connection limit may take to send its request.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long unread input is discarded before a close. Closing earlier resets the connection, and the client loses the response.
 const LINGER: Duration = Duration::from_secs(2);
@@ -67,7 +67,7 @@ impl Server {
         })
     }
 
-    /// Writes the number of open connections. Call it before the first connection.
+    /// Returns a metrics collector that reports the number of open HTTP connections. Call it before the first connection is accepted.
     pub(crate) fn collector(&self) -> impl Fn(&mut Text) + Send + Sync + use<> {
         let (slots, all) = (Arc::clone(&self.slots), self.slots.available_permits());
         move |text| {
@@ -237,7 +237,7 @@ impl Server {
     }
 }
 
-/// An HTTP/2 request as HTTP/1.1 has it, so that the same guards apply: the authority moves from the URI to `Host`.
+/// Moves an HTTP/2 request's host and port from its URI to the `Host` header, so that the same security checks apply as for HTTP/1.1.
 fn with_host_header(request: Request<Incoming>) -> Request<Body> {
     let (mut parts, body) = request.into_parts();
     if let Some(host) = parts.uri.authority().and_then(|it| HeaderValue::from_str(it.as_str()).ok()) {

@@ -54,8 +54,8 @@ pub(super) fn media_type(headers: &HeaderMap) -> String {
     value.split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 
-/// Rejects forms and unsupported content types. Without a body only a form POST is rejected, because some clients send a content type
-/// with every request.
+/// Rejects HTML form submissions and unsupported content types. A request without a body is rejected only if it is a form POST, because
+/// some clients send a `Content-Type` header with every request.
 pub(super) fn check_media_type(
     method: &Method,
     media_type: &str,

@@ -28,7 +28,8 @@ use crate::error::HttpError;
 
 /// The size limit of a plain-text error body whose message is kept when it is converted to the service's error format.
 const MAX_ERROR_BYTES: usize = 1 << 20;
-/// The largest body that is read without credentials.
+/// If authentication is enabled, the maximum request body size that is accepted without valid credentials on a public path, such as the
+/// sign-in route.
 const MAX_OPEN_BODY_BYTES: u64 = 32 << 10;
 
 /// The properties of the connection on which a request arrived.
@@ -248,7 +249,8 @@ impl Handler {
     }
 }
 
-/// The request as the service's router sees it. `OriginalUri` keeps the prefix.
+/// Strips the service's path prefix from a request before it goes to the service's router. The `OriginalUri` extension keeps the full
+/// URI.
 fn without_prefix(mut request: Request, prefix: &str) -> Result<Request, HttpError> {
     let original = request.uri().clone();
     if !prefix.is_empty() {

@@ -28,7 +28,8 @@ pub(super) enum Credentials {
 }
 
 impl Credentials {
-    /// Makes a body of unknown length fail once these credentials are revoked. A clean end would look like a complete result.
+    /// Wraps a streaming response body so that it fails when these credentials are revoked. If it ended normally instead, the client
+    /// would mistake it for a complete result.
     pub(super) fn guard(self, common: &Arc<Common>, body: Body) -> Body {
         if body.size_hint().exact().is_some() {
             return body;
@@ -38,7 +39,8 @@ impl Credentials {
         Body::new(Guarded { body, revoked: Some(revoked) })
     }
 
-    /// The caller, and the `Authorization` header with which a service can act for it.
+    /// Authenticates the request's credentials. Returns the caller, and the `Authorization` header with which a service can act on the
+    /// caller's behalf.
     pub(super) async fn authenticate(&self, common: &Common) -> Result<(Caller, HeaderValue), HttpError> {
         let authenticator = common.authenticator.as_ref().expect("without one, no credentials are read");
         match self {
@@ -52,7 +54,7 @@ impl Credentials {
     async fn until_revoked(self, common: Arc<Common>) {
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
-            // Only a 401 counts as a revocation, so that a broker outage does not end the response.
+            // Treat only HTTP 401 as revoked credentials. Other errors, such as a broker outage, must not end the streaming response.
             let outcome = self.authenticate(&common).await;
             if outcome.is_err_and(|error| error.status == StatusCode::UNAUTHORIZED) {
                 return tracing::info!("ending a response, because its credentials are no longer valid");

@@ -13,7 +13,8 @@ use tokio::time::{Sleep, sleep};
 /// A stream whose writes fail after they have made no progress for a time.
 pub(super) struct WriteTimeout<'a> {
     stream: &'a mut TcpStream,
-    /// The write timeout; `None` if the kernel enforces it. The kernel also notices a lost peer while the send buffer has room.
+    /// The write timeout; `None` if the kernel enforces it instead. The kernel's timeout detects a lost peer even before the send buffer
+    /// is full.
     timeout: Option<Duration>,
     stalled: Option<Pin<Box<Sleep>>>,
 }

@@ -79,7 +79,8 @@ pub(crate) struct Grant {
 }
 
 impl Grant {
-    /// Creates a session's token state from the provider's tokens. Fails unless a broker accepts the token.
+    /// Creates a sign-in session's token state from the tokens that the OIDC provider issued. Fails if authenticating to a broker with
+    /// them fails.
     pub(crate) async fn new(
         provider: Arc<Provider>,
         tokens: Tokens,
@@ -103,13 +104,15 @@ impl Grant {
         Ok((Arc::new(grant), caller))
     }
 
-    /// Whether this is the digest of the current `Authorization` header.
+    /// Whether `authorization` is the digest of this session's current `Authorization` header, and the token in that header has not
+    /// expired.
     pub(crate) fn has_valid_token(&self, authorization: &Digest) -> bool {
         let token = &lock(&self.state).token;
         token.digest == *authorization && Instant::now() < token.expiry
     }
 
-    /// The caller and the `Authorization` header, after a refresh if one is due. A 401 means that the session is over.
+    /// Authenticates the session's token (the access token or, if configured, the ID token), refreshing it first if that is due. Returns
+    /// the caller and the `Authorization` header. A 401 error means that the session has ended.
     pub(crate) async fn authenticate(
         self: Arc<Self>,
         authenticator: &Authenticator,

@@ -73,7 +73,8 @@ pub fn run_child(table: &[&'static Service]) -> Result<(), StartError> {
     run_until_signal(&Config::read(table, &options)?, listeners, |_| {})
 }
 
-/// Logs a panic as one event. After a panic on a client thread its clients would fail forever, so that ends the process.
+/// Installs a hook that logs each panic as a single event. A panic on a Kafka client thread also aborts the process, because the clients
+/// on that thread could never recover.
 fn install_panic_hook() {
     std::panic::set_hook(Box::new(|panic| {
         let thread = std::thread::current();

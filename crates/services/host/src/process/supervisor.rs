@@ -22,7 +22,7 @@ use crate::error::StartError;
 use crate::listener::Listeners;
 
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
-/// The longest pause. After a child that ran for this long, the back-off begins anew.
+/// The maximum delay before a child process is restarted. The back-off is reset once a child has run for this long.
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
 /// The time that the child process gets beyond its own shutdown timeout before it is killed.
 const EXIT_GRACE: Duration = Duration::from_secs(1);
@@ -145,7 +145,8 @@ impl Worker {
         let (socket, child_socket) = UnixStream::pair()?;
         let mut child = self.spawn(command, child_socket)?;
         on_change(Some(child.id()));
-        // Only log a failed handoff: a child process that does not receive the whole message exits and is restarted.
+        // Only log a failure to send the options and listening sockets to the child process. If it does not receive them all, it exits
+        // and is restarted.
         if let Err(error) = handoff::send(socket, &self.message, &self.listeners) {
             tracing::debug!(%error, "cannot pass the options to the services' process");
         }

@@ -15,7 +15,8 @@ const PLAIN: &str =
 const UNSECURED_TOKENS: &str = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 const CERTIFICATES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/broker/testdata/tls");
 
-/// A broker on which alice may write to the topics that begin with `orders`, and the options of a host in front of it.
+/// Starts a SASL broker on which the user alice may write to topics that begin with `orders`. Also returns the options for a service host
+/// that connects to it.
 fn secured() -> (TestBroker, Options) {
     let bearer = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
     let broker = TestBroker::builder()

@@ -1,4 +1,4 @@
-//! A service for tests, and a client that sends requests byte for byte.
+//! Test helpers: a minimal hosted service, and an HTTP client that sends raw request bytes unchanged.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;

@@ -1,4 +1,4 @@
-//! Named tasks, stored work, the state directory and the order of a shutdown.
+//! Tests of the service host's named background tasks, its detection of stored work, its state directory and its shutdown order.
 
 use std::net::TcpListener;
 use std::sync::Mutex;

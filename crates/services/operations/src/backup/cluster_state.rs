@@ -169,8 +169,8 @@ pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Ve
 
 /// Restores the ACLs. If the cluster has no authorizer, returns a message that they were not restored.
 pub(crate) async fn restore_acls(admin: &Admin, mut acls: Vec<AclBinding>) -> Result<Option<String>> {
-    // ACLs on the cluster resource can revoke this user's permission to create more, so they are in the last request. DENY ACLs are
-    // created before ALLOW ACLs.
+    // Send the ACLs on the cluster resource in the last request, because they can revoke this user's permission to create more ACLs.
+    // Apart from that, create DENY ACLs before ALLOW ACLs.
     acls.sort_by_key(|it| {
         (
             it.pattern.resource_type == AclResourceType::Cluster,

@@ -23,8 +23,8 @@ pub(crate) fn portable(offset: i64, metadata: &str, topic_id: Uuid) -> Committed
     }
 }
 
-/// Removes the topic ids that Headwater's Streams library appends to Kafka Streams' offset metadata (a version, a time and a list of
-/// named numbers).
+/// Strips the topic ids that Headwater's Streams library appends to a committed offset's metadata, leaving the standard Kafka Streams
+/// part: a version, a time and a list of named numbers. Returns `None` if nothing was appended.
 fn without_streams_extension(metadata: &str) -> Option<String> {
     let bytes = STANDARD.decode(metadata).ok()?;
     let (count, mut rest) =

@@ -24,11 +24,12 @@ const SAVE_INTERVAL_MS: u64 = 5_000;
 struct Job {
     name: TopicPartition,
     offsets: Range<i64>,
-    /// When copying past the first open transaction, where a `read_committed` fetch would stop: the uncommitted transactions to skip.
+    /// The uncommitted transactions whose records the backup must skip. Set only when it copies past the first open transaction, where a
+    /// `read_committed` fetch would stop.
     uncommitted: Option<Uncommitted>,
     /// The offset after the last record that this job has written to the backup file, and that record's leader epoch.
     last_record: Option<(i64, i32)>,
-    /// The leader epoch of the batch before `offsets`, or -1.
+    /// The leader epoch of the batch that precedes the offsets still to be copied, or -1.
     last_epoch: i32,
     writer: RecordWriter,
 }
@@ -93,8 +94,8 @@ impl Run<'_> {
         let directory = self.directory_of(name)?;
         let stored = self.stored(name);
         let writer = RecordWriter::new(directory, stored.generation);
-        // Increment the file generation when copying past an open transaction: those records are copied again later, which must not
-        // overwrite these files.
+        // When copying past an open transaction, give later backup files a new generation number. The same records are copied again
+        // later, and that copy must not overwrite these files.
         stored.generation += u32::from(uncommitted.is_some());
         Ok(Job { name: name.clone(), offsets, uncommitted, last_record: None, last_epoch: -1, writer })
     }

@@ -22,13 +22,15 @@ use super::{Losses, SCHEMAS_TOPIC};
 
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);
-/// A transactional producer that no visible coordinator knows is ignored after this long without a write.
+/// When choosing its consistency point, a backup ignores a transactional producer that has not written for this long and that no visible
+/// transaction coordinator knows.
 const IDLE_PRODUCER_MS: i64 = 60_000;
 const CONCURRENT_REQUESTS: usize = 64;
 
 #[derive(Default)]
 pub(super) struct Cut {
-    /// The last stable offsets, read before the consistency point. All transactions below them are complete at that point.
+    /// Each partition's last stable offset, read before the backup's end offsets were taken. All transactions below it are therefore
+    /// complete within the backup.
     pub stable_offsets: BTreeMap<TopicPartition, i64>,
     /// Each partition's high watermark at the backup's consistency point. Partitions whose offsets could not be read are omitted.
     pub end_offsets: BTreeMap<TopicPartition, i64>,
@@ -64,8 +66,8 @@ fn note_changes<K: Ord + Clone, V: PartialEq>(
     active.len() == known
 }
 
-/// Reads the end offsets and group offsets of a backup's consistency point. If their consistency cannot be verified, adds the reason to
-/// `losses`.
+/// Reads a mutually consistent set of partition end offsets and consumer group offsets, up to which the backup will copy. If their
+/// consistency cannot be verified, adds the reason to `losses`.
 pub(super) async fn take(
     runtime: &Runtime,
     admin: &Admin,
@@ -124,14 +126,14 @@ impl Search<'_> {
                 self.runtime.sleep(RETRY_INTERVAL).await;
                 continue;
             };
-            // Re-read all transactions to find producers that were not known to be active. If commits were paused, they still are, so
-            // such producers cannot commit before this read.
+            // Re-read all transactions to find producers that were not known to be active. If the backup has paused transaction commits,
+            // the pause is still in effect, so those producers cannot commit before this read.
             let later_transactions = self.all_transactions().await;
             let knew_all_ids = note_changes(&transactions, &later_transactions, &mut active_ids);
             if !active_ids.is_empty() && self.doubt.is_none() {
                 let mut later_groups = self.all_groups().await;
-                // Keep the earlier offsets of share groups. They commit nothing in transactions, so those offsets are still consistent
-                // with the backup.
+                // For share groups, keep the offsets from the earlier read. Share groups never commit offsets in a transaction, so
+                // concurrent transactions cannot make those offsets inconsistent with the backup.
                 later_groups.retain(|group, _| !group.is_share);
                 later_groups.extend(groups.clone().into_iter().filter(|(group, _)| group.is_share));
                 let knew_all_groups = note_changes(&groups, &later_groups, &mut active_groups);

@@ -21,7 +21,7 @@ const MANIFEST: &str = "manifest.json";
 const PROGRESS: &str = "progress.json";
 /// The lock file, which also identifies a backup directory before the first manifest exists.
 const LOCK: &str = "backup.lock";
-/// Only the owner may read a backup, because it has every record regardless of ACLs.
+/// The permissions of a backup directory. Only its owner may read it, because Kafka's ACLs do not protect the records in it.
 const PRIVATE: u32 = 0o700;
 const SYNCS_AT_ONCE: usize = 8;
 /// A file is verified in blocks of this size.
@@ -69,7 +69,7 @@ impl BackupDirectory {
         }
     }
 
-    /// The last complete backup.
+    /// Reads the manifest of the last complete backup. Fails if the directory has no complete backup.
     pub(super) fn manifest(&self) -> Result<Manifest> {
         self.read(MANIFEST)?.ok_or_else(|| {
             let why = if self.root.join(LOCK).exists() {
@@ -149,7 +149,7 @@ impl BackupDirectory {
         Ok(Some(manifest))
     }
 
-    /// The files of these topics by their paths, each with its partition's directory.
+    /// Lists the backup's record files for `topics`. Maps each file's path to its partition directory and its manifest entry.
     pub(super) fn files<'a>(
         &self,
         topics: &'a [Topic],
@@ -166,7 +166,8 @@ impl BackupDirectory {
         Ok(files)
     }
 
-    /// The directory of a partition's files. The id is parsed, so a manifest cannot name a place outside of the backup.
+    /// Returns the directory of a partition's backup files. The topic id must parse as a UUID, so that a manifest cannot refer to a path
+    /// outside the backup.
     pub(super) fn of_partition(&self, topic_id: &str, index: usize) -> Result<PathBuf> {
         let id: Uuid =
             topic_id.parse().map_err(|_| damaged(&self.root.join(MANIFEST), "a topic id is invalid"))?;
@@ -205,7 +206,7 @@ pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8
     Ok(bytes)
 }
 
-/// Verifies the SHA-256 of a file without keeping the file in memory, and sets its `verified_crcs`.
+/// Verifies a backup file's SHA-256 block by block, without keeping the file in memory, and stores each block's CRC in `verified_crcs`.
 pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
     check_length(partition, file)?;
     let path = file_path(partition, file);

@@ -130,7 +130,8 @@ impl ExactRestore<'_> {
     }
 }
 
-/// Verifies all records that an interrupted restore has written, because a later backup run may have added a transaction before `end`.
+/// Checks that the records which an interrupted restore wrote below the offset `end` match the backup. All of them are compared, because
+/// a later backup run may have added a transaction's records below `end`.
 async fn check_present(log: PartitionLog<'_>, directory: &Path, stored: &Partition, end: i64) -> Result<()> {
     let offsets = log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?..end;
     let mut expected = Digest::default();

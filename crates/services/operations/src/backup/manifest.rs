@@ -43,7 +43,7 @@ impl Manifest {
     pub(crate) fn upgrade(&mut self) {
         for stored in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             stored.end_offset = stored.next_offset.unwrap_or(0);
-            // Schedule a check for missed tombstones, because backups of format 1 did not detect expired ones.
+            // Schedule a check for missed tombstones: backups of format 1 did not detect tombstones that expired before they were copied.
             let offset = stored.files.get(1).map_or(stored.end_offset, |_| stored.files[0].first_offset + 1);
             stored.verified =
                 stored.next_offset.map(|_| Verified { offset, time_ms: 0, tombstone_lifetime_ms: None });
@@ -69,7 +69,7 @@ pub(crate) struct Topic {
     pub replication_factor: usize,
     /// The settings that are set on the topic itself.
     pub settings: Settings,
-    /// The brokers' values of the settings that decide which records the topic accepts and keeps.
+    /// The broker defaults that the topic inherited, for the settings that determine which records it accepts and retains.
     #[serde(default)]
     pub inherited_settings: Settings,
     /// The time of the last backup run that found the topic.
@@ -175,7 +175,7 @@ impl Topic {
         self.files().map(|file| file.records).sum()
     }
 
-    /// The value of `--topic` that selects this entry.
+    /// Returns the `--topic` value that selects exactly this backed-up topic: `NAME@ID` or `NAME@ID.VERSION`.
     pub(crate) fn selector(&self) -> String {
         match self.version {
             0 => format!("{}@{}", self.name, self.id),

@@ -43,7 +43,7 @@ pub(crate) const SCHEMAS_TOPIC: &str = "_schemas";
 /// The default names of the topics that store the state of Connect and the SQL service.
 const SERVICE_TOPICS: [&str; 3] =
     ["_headwater-connect-configs", "_headwater-connect-offsets", "_headwater-sql-default_-catalog"];
-/// The group whose committed offsets mark the partitions that a restore is filling.
+/// The consumer group in which a restore commits offsets, to record which partitions it is writing to.
 const MARKER_GROUP: &str = "headwater-restore";
 
 /// User-facing messages that describe the data missing from a backup.

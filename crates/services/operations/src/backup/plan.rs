@@ -1,4 +1,4 @@
-//! Selects the topics of a restore, and describes all that it leaves out.
+//! Plans a restore: selects the topics to restore from the backup, and lists everything that will be omitted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -17,7 +17,7 @@ const OMITTED_BY_FORMAT_1: &str = "The backup has format 1, so it may have parts
 
 #[derive(Clone, Debug, Default)]
 pub struct RestoreOptions {
-    /// Names, or `NAME@ID` for one of several topics with that name. Empty for all.
+    /// The topics to restore; empty for all. `NAME@ID` selects one of several backed-up topics with the same name.
     pub topics: Vec<String>,
     /// The timestamp for a point-in-time restore: each partition is restored up to, but excluding, its first record with a later
     /// timestamp.
@@ -130,7 +130,7 @@ impl Selection {
         Ok(())
     }
 
-    /// All ACLs, or those that name one of the topics literally.
+    /// Returns the ACLs to restore: all of them for a full restore, or otherwise only the LITERAL ACLs of the selected topics.
     pub(super) fn acls(&self, manifest: &Manifest) -> Vec<AclBinding> {
         let is_of_topic = |AclBinding { pattern, .. }: &AclBinding| {
             (pattern.resource_type, pattern.pattern_type) == (AclResourceType::Topic, PatternType::Literal)
@@ -160,7 +160,7 @@ impl Selection {
                 .iter()
                 .map(|name| format!("An earlier run has completed {name}, so it is not changed.")),
         );
-        // Recognize a backup of format 1 by its missing `last_seen_ms`, and note what that format omits.
+        // A backup in format version 1 has no `last_seen_ms`. Tell the user which data that format does not include.
         if manifest.topics.iter().all(|it| it.last_seen_ms == 0) {
             notes.push(OMITTED_BY_FORMAT_1.to_owned());
         }
@@ -206,7 +206,7 @@ impl Selection {
     }
 }
 
-/// Why the restored topic may lack records that it had at the chosen time.
+/// For a point-in-time restore, returns a warning if the restored topic may lack records that the original had at `until_ms`.
 fn point_in_time_note(manifest: &Manifest, topic: &Topic, until_ms: i64) -> Option<String> {
     let name = &topic.name;
     if let Some(next) = manifest.topics.iter().find(|it| it.id == topic.id && it.version > topic.version) {
@@ -273,8 +273,8 @@ fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'
 
 fn was_replaced(old: &Topic, new: &Topic, until_ms: i64) -> bool {
     let first_ms = |topic: &Topic| topic.files().map(|file| file.first_timestamp).min();
-    // Use the new topic's first timestamp as its creation time only if it postdates the old topic, because a restored topic has records
-    // older than itself.
+    // Estimate when the topic was recreated from the new topic's first record timestamp, but only if that is after the old topic was last
+    // seen. A topic restored from a backup has records from before its creation.
     let created_ms = first_ms(new).filter(|ms| *ms >= old.last_seen_ms && Some(*ms) > first_ms(old));
     old.missing_since_ms.into_iter().chain(created_ms).any(|ms| ms <= until_ms)
 }

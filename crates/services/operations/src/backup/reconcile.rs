@@ -20,7 +20,8 @@ impl Run<'_> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             self.stored(&name).start_offset = start;
         }
-        // Check for truncation first, because repairing the backup's files discards the last record's leader epoch.
+        // Check whether the cluster's logs were truncated before repairing damaged backup files. The check needs the leader epoch of the
+        // last backed-up record, which a repair discards.
         self.follow_truncations().await?;
         for name in Vec::from_iter(self.partitions.keys().cloned()) {
             let directory = self.directory_of(&name)?;
@@ -61,7 +62,8 @@ impl Run<'_> {
         let mut positions = Vec::new();
         for (name, topic_id) in self.partitions.clone() {
             let stored = self.stored(&name);
-            // Prefer the last copied record's position to `next_offset`, because records may have been copied past an open transaction.
+            // Check for log truncation at the last backed-up record, if it is known. It can be beyond the backup's `next_offset`, because
+            // records may have been copied past an open transaction.
             let last = stored.last_record.or(stored.next_offset.map(|offset| (offset, -1)));
             positions.extend(
                 last.map(|(offset, leader_epoch)| (name, LogPosition { topic_id, offset, leader_epoch })),
@@ -116,7 +118,8 @@ impl Run<'_> {
         stored.gaps.retain(|(from, _)| *from < offset);
         stored.next_offset = stored.next_offset.map(|next| next.min(offset));
         stored.last_record = None;
-        // Repeat the compaction check from this offset, because the age of the tombstones that are read again is unknown.
+        // Repeat the check for missed tombstones from the truncation offset: the records from there on are read again, and the age of
+        // their tombstones is unknown.
         stored.verified = stored
             .verified
             .map(|it| if offset < it.offset { Verified { offset, time_ms: 0, ..it } } else { it });
@@ -170,7 +173,8 @@ impl Run<'_> {
             let lifetime_ms = previous.tombstone_lifetime_ms.into_iter().chain(tombstone_lifetime_ms).min();
             let may_have_expired =
                 has_earlier_records && lifetime_ms.is_some_and(|ms| now_ms - previous.time_ms >= ms);
-            // Compaction can have replaced a needed record only if the log has grown since the backup's consistency point.
+            // Compaction can have removed a record that the backup needs only if newer records were written after the backup's end
+            // offset.
             let may_be_replaced = lifetime_ms.is_some() && end_now > stored.end_offset;
             let copied = previous.offset.max(stored.start_offset)..stored.end_offset;
             if may_have_expired || may_be_replaced {
@@ -191,8 +195,8 @@ impl Run<'_> {
         doubts
     }
 
-    /// Reports repartition topics whose needed records Kafka Streams purged before they were copied. Only records from the group's saved
-    /// offset on are needed.
+    /// Reports the repartition topics from which Kafka Streams purged records before the backup copied them. Purged records below the
+    /// group's backed-up offset are ignored, because they were already processed.
     pub(super) fn check_purges(&self) -> Vec<String> {
         let is_needed = |name: &&TopicPartition| {
             let stored = &self.topic(name).partitions[name.partition.0 as usize];

@@ -28,7 +28,7 @@ const UNPACKED_BYTES: usize = 16 * 1024;
 /// The size limit of a backup file. A restore reads each file whole, and an interrupted backup repeats at most one file per partition.
 const FILE_BYTES: u64 = 32 * 1024 * 1024;
 
-/// Builds batches of records that keep their offsets.
+/// Packs records into batches, preserving their original offsets.
 struct Batcher {
     compression: Compression,
     max_bytes: usize,
@@ -187,7 +187,7 @@ pub(super) struct RecordReader {
     decoder: Decoder,
 }
 
-/// The part of a batch that belongs to a restored partition.
+/// The result of copying one backed-up batch into a restored partition: how many records were copied, and up to which offset.
 pub(super) struct CopiedBatch {
     pub records: u64,
     pub end_offset: i64,

@@ -1,5 +1,5 @@
-//! Translates offsets stored inside records when a restore renumbers a topic: the source offset in a share group's dead-letter headers,
-//! and the offsets in the ledger of redriven records.
+//! Updates offsets that are stored inside records when a restore gives a topic new offsets. These are the source offset in a share
+//! group's dead-letter headers, and the stored offsets of already redriven dead letters.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -85,7 +85,8 @@ impl<'a> References<'a> {
         Ok(Some(Origin { topic_id: self.new_ids[topic.id.as_str()].to_string(), offset }))
     }
 
-    /// Whether this entry of the redrive ledger refers to a restored topic, so that [`Self::ledger_records`] replaces it.
+    /// Whether this backed-up record of redrive progress refers to a restored topic. If so, the restore writes the output of
+    /// [`Self::ledger_records`] instead of it.
     pub(super) fn replaces(&self, entry: &Record<'_>) -> bool {
         entry.key.and_then(LedgerCopy::topic_id).is_some_and(|id| self.new_ids.contains_key(id))
     }

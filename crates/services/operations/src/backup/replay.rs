@@ -42,10 +42,10 @@ pub(super) struct Target {
 pub(super) struct Replayed {
     pub records: u64,
     pub commits: BTreeMap<Group, GroupOffsets>,
-    /// The topics in which a record has another offset than in the original.
+    /// The topics in which at least one restored record has a different offset than it originally had.
     pub renumbered: BTreeSet<String>,
-    /// The topics that were restored with their original offsets and must still be promoted to ordinary topics, each with its origin
-    /// topics.
+    /// The topics that were restored as offset-preserving copies and must still be converted to ordinary topics. Each is listed with the
+    /// source topics that its records came from.
     pub copies: Vec<(String, TopicOrigins)>,
 }
 
@@ -55,7 +55,7 @@ pub(super) struct Replayer<'a> {
     directory: &'a BackupDirectory,
     pub references: References<'a>,
     until_ms: i64,
-    /// The batches in flight, each with the offset that its last record must get.
+    /// The batches that were sent but not yet acknowledged, each with the offset expected for its last record.
     in_flight: VecDeque<(TopicPartition, i64, Delivery)>,
 }
 
@@ -133,8 +133,8 @@ impl<'a> Replayer<'a> {
                     &mut progress,
                 )
                 .await?;
-                // Fail if the target has more records than the backup. The redrive ledger is exempt, because an interrupted restore may
-                // have appended translated entries to it.
+                // Fail if the target has more records than the backup. The topic that tracks resent dead letters is exempt, because an
+                // interrupted restore may have appended translated entries to it.
                 if cursor.next < target.end && topic.name != LEDGER_TOPIC {
                     return Err(foreign_records(&cursor.name));
                 }
@@ -181,7 +181,8 @@ impl<'a> Replayer<'a> {
         Ok(())
     }
 
-    /// Produces the records that the target partition still lacks. Returns `Break` at the restore's point in time.
+    /// Produces the backed-up records that the target partition does not have yet. Returns `Break` at the first record that is newer than
+    /// the time being restored to.
     async fn send(&mut self, records: &[Record<'_>], cursor: &mut Cursor) -> Result<ControlFlow<()>> {
         let count = records.iter().take_while(|record| record.timestamp <= self.until_ms).count();
         let mut missing = Vec::new();
@@ -227,8 +228,8 @@ impl<'a> Replayer<'a> {
             && let Some((name, offset, delivery)) = self.in_flight.pop_front()
         {
             let written = delivery.await.map_err(|error| Error::about(&name, &error))?;
-            // Only a higher offset than expected indicates another producer, because a broker returns no offset for a batch that it
-            // recognizes as an old duplicate.
+            // Fail if the offset is higher than expected, because another producer has then written to the partition. Allow a lower
+            // value, because a broker returns no offset for a batch that it recognizes as an old duplicate.
             if written.offset > offset {
                 return Err(foreign_records(&name));
             }

@@ -139,8 +139,8 @@ impl<'a> Restore<'a> {
         let replayed = self.fill(selection, targets, omissions, observer).await?;
         let groups =
             selection.is_partial.then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
-        // Commit group offsets before restoring topic settings, which may enable compaction. The commit fails if a group has members, and
-        // the retried restore then compares records, which must not have been compacted.
+        // Commit group offsets before restoring topic settings, which may enable compaction. If the commit fails because a group has
+        // members, a rerun compares the restored records with the backup, so they must not have been compacted.
         omissions.extend(self.commit_offsets(replayed.commits).await?);
         omissions.extend(settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?);
         // Restore group settings after topic settings, because a group's dead-letter topic must already accept dead letters.
@@ -183,8 +183,8 @@ impl<'a> Restore<'a> {
             settings.get(&it.name).is_some_and(|own| exact::origins(&own.values).nearest() == Some(it.uuid()))
         };
         let copies = BTreeSet::from_iter(topics.iter().filter(is_copy).map(|it| &it.name));
-        // Skip the check for stopped brokers if an earlier run already marked topics as exact copies: it checked all brokers, and the
-        // resumed restore must preserve offsets too.
+        // Skip the check that all brokers are running if an earlier run of this restore already marked topics as offset-preserving
+        // copies. That run checked all brokers, and the resumed restore must preserve offsets too.
         if copies.is_empty()
             && !names.is_empty()
             && let Some(cause) = exact::stopped_broker(&self.admin).await?
@@ -195,7 +195,7 @@ impl<'a> Restore<'a> {
             .iter()
             .flat_map(|name| partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len())));
         let targets = self.targets(topics, &Vec::from_iter(partitions)).await?;
-        // Detect the partitions that an earlier run of this restore has filled: only those have records after their base offset.
+        // A partition was filled by an earlier run of this restore if it was empty when the restore began and has records now.
         let is_filled =
             |name: TopicPartition| targets.get(&name).is_some_and(|it| it.base == 0 && it.end > 0);
         for topic in topics.iter().filter(|it| copies.contains(&it.name)) {
@@ -225,7 +225,8 @@ impl<'a> Restore<'a> {
         let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
         let new_ids = self.new_ids(topics).await?;
         let is_exact = selection.renumbering_cause.is_none();
-        // Never restore the redrive ledger as an exact copy, because its keys contain topic ids that must be replaced.
+        // Never restore the topic that tracks redriven dead letters as an exact copy, because its record keys contain topic ids that must
+        // be replaced with the new ones.
         let (copies, renumbered): (Vec<_>, _) =
             selection.unfinished().partition(|it| is_exact && it.name != LEDGER_TOPIC);
         let mut replayed = ExactRestore { runtime, admin, directory, new_ids: &new_ids, until_ms }
@@ -306,8 +307,8 @@ impl<'a> Restore<'a> {
         }
     }
 
-    /// The offset metadata that marks a partition as belonging to this restore: the cluster id, topic and point in time. A later backup
-    /// run changes none of them.
+    /// Builds the committed offset metadata that marks a partition as being filled by this restore. It consists of the backed-up
+    /// cluster's id, the topic and the requested point in time, none of which a later backup run changes.
     fn mark(&self, topic: &str) -> String {
         format!("{} {topic} {}", self.manifest.cluster_id, self.options.until_ms.unwrap_or(-1))
     }

@@ -123,7 +123,7 @@ pub(super) struct Run<'a> {
     pub current: BTreeMap<String, usize>,
     /// The partitions whose backup has not failed in this round, with their topic ids.
     pub partitions: BTreeMap<TopicPartition, Uuid>,
-    /// For each topic whose backup this run has superseded with a new version, the selector that identifies the old version.
+    /// For each topic of which this run has started a new backup version, the name by which a user can select the old version.
     pub replaced: BTreeMap<String, String>,
     /// The damaged ranges of partitions with one in-sync replica, at the start of this round.
     pub unreadable: Vec<PartitionRange>,
@@ -201,7 +201,8 @@ impl Run<'_> {
             .collect()
     }
 
-    /// Reverts a partition's backup to its earlier state if it failed before the records after an open transaction were copied again.
+    /// Reverts a failed partition to its previous backup if this run stopped before that backup's end offset. This can happen because
+    /// records that were copied past an open transaction are discarded and copied again.
     fn roll_back_failed(&mut self, with_tails: Vec<(TopicPartition, Partition)>) {
         let records = |it: &Partition| it.all_files().map(|file| file.records).sum::<u64>().cast_signed();
         for (name, earlier) in with_tails {
@@ -232,7 +233,7 @@ impl Run<'_> {
         }
     }
 
-    /// Writes the manifest, and deletes those of `earlier_files` that it no longer names.
+    /// Completes a backup run: writes the manifest, and deletes the files in `earlier_files` that the new manifest does not reference.
     fn commit(mut self, mut earlier_files: BTreeSet<PathBuf>) -> Result<BackupReport> {
         let partitions = self.current.values().flat_map(|index| &self.manifest.topics[*index].partitions);
         let groups = BTreeSet::from_iter(partitions.flat_map(Partition::groups).map(|(group, _)| group));

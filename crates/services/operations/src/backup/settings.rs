@@ -65,7 +65,8 @@ pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<Strin
     Ok(omissions)
 }
 
-/// The settings that a new topic would have; none if the user may not create that topic.
+/// Finds the default topic settings with a validate-only CreateTopics request. The result is empty if the user may not create the topic
+/// that the request names.
 async fn defaults(admin: &Admin) -> Result<Settings> {
     let topic = NewTopic {
         partitions: Some(1),

@@ -1,4 +1,4 @@
-//! Brings a manifest's topics and their settings up to date.
+//! Updates the topics and topic settings in a backup's manifest from the cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,11 +16,11 @@ use crate::inventory::{TopicSettings, partition};
 
 const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
 
-/// The topics that a run copies.
+/// The topics that a backup run copies, and those that it must skip.
 #[derive(Default)]
 pub(super) struct Listing {
     topics: BTreeMap<String, TopicDescription>,
-    /// Topics that may exist and cannot be copied, with the causes.
+    /// The topics that the backup skips although they may still exist, each with the reason why it cannot be copied.
     skipped: BTreeMap<String, String>,
     /// Messages that the topic listing may be incomplete. They are reported as failures of the backup.
     unlisted: Vec<String>,
@@ -33,10 +33,11 @@ impl Listing {
     }
 }
 
-/// The topics that a restore is filling. They have only a part of their records, and not their own settings.
+/// Lists the topics whose restore is unfinished. They have only some of their records, and temporary settings instead of their original
+/// ones.
 async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
-    // Check that the marker group exists first, because requesting its offsets could create the offsets topic. A ListGroups failure is
-    // reported when the backup reads group offsets.
+    // A restore marks its unfinished topics with offsets in a special group. Check that this group exists first, because requesting its
+    // offsets could create the offsets topic. A ListGroups failure is reported when the backup reads group offsets.
     if admin.list_groups(&[], &[]).await.unwrap_or_default().iter().all(|it| it.group_id != MARKER_GROUP) {
         return Ok(BTreeSet::new());
     }
@@ -73,7 +74,8 @@ async fn protected_topics(admin: &Admin) -> std::result::Result<Vec<String>, hea
     Ok(entries)
 }
 
-/// Adds the protected topics to `names`. Returns a message for each protected prefix that the user may not describe.
+/// Adds the topics that the cluster's configuration lists as protected to `names`. Returns a warning for each protected name prefix that
+/// the user may not describe, because the backup may then miss topics.
 async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Vec<String>> {
     let entries = match protected_topics(admin).await {
         Ok(entries) => entries,
@@ -192,7 +194,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Finds the listed topics in the manifest, and marks the others as deleted.
+    /// Matches the cluster's current topics to their entries in the backup manifest. Entries whose topic no longer exists are marked as
+    /// deleted.
     fn find_current(&mut self, listing: &Listing) {
         self.current.clear();
         // Search the manifest backward, because the last entry with a topic id is that topic's current version.

@@ -27,7 +27,8 @@ pub struct Verification {
     pub losses: Vec<String>,
 }
 
-/// Reads every file of the named topics, or of all, including those of deleted topics.
+/// Verifies a backup by reading every file of the topics in `only`, or of all topics if it is empty. The files of deleted topics are
+/// included.
 pub fn verify(root: &Path, only: &[String], observer: &mut dyn Observer) -> Result<Verification> {
     let directory = BackupDirectory::for_reading(root);
     let mut manifest = directory.manifest()?;

@@ -1,4 +1,4 @@
-//! Evens out the number of replicas and their bytes.
+//! Plans replica moves that balance the replica count and the stored bytes across brokers.
 //!
 //! A broker's cost is its distance from the mean in replica count and in bytes. The cost is linear, so a move reduces it only while one
 //! broker is above the mean and the other below it: no replica is copied to a broker that must then give one away. If only the bytes
@@ -15,7 +15,7 @@ const MIN_GAIN: f64 = 0.05;
 pub(super) fn even_out(layout: &mut Layout<'_>) {
     let open = layout.open_brokers();
     even_out_among(layout, &open);
-    // Also balance within each rack, because racks of unequal size cannot reach the cluster-wide mean.
+    // Also balance the brokers within each rack: if racks differ in size, their brokers cannot all reach the cluster-wide mean.
     let racks: BTreeSet<_> = open.iter().filter_map(|id| layout.brokers[id].rack).collect();
     for rack in racks {
         let members: Vec<_> =
@@ -158,7 +158,8 @@ fn exchange_within_topics(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i3
     has_changed
 }
 
-/// The best replica to move, and the replica to swap it with if no single move improves the balance.
+/// Chooses the replica whose move from one broker to another best improves the balance. If no single move helps, also returns a replica
+/// to move in the opposite direction.
 fn best_step(
     mean: Mean,
     from: Load,

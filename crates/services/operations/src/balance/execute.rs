@@ -18,7 +18,7 @@ use crate::error::{Error, Result};
 use crate::inventory::{Inventory, TopicSettings, topic_names};
 use crate::loss::check_copyable;
 
-/// Bytes a second that each broker sends, receives or copies for the moves.
+/// The default throttle for replica moves: the bytes per second that each broker may send, receive, or copy between its log directories.
 pub const DEFAULT_THROTTLE: u64 = 50 * 1024 * 1024;
 /// The maximum number of partitions that are moved concurrently. It limits the extra disk space used while both the old and the new
 /// replicas exist.
@@ -27,7 +27,7 @@ const MOVES_AT_ONCE: usize = 100;
 const ELECTIONS_AT_ONCE: usize = 1_000;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const STALL_CHECK_INTERVAL: Duration = Duration::from_secs(3);
-/// How long blocked reassignments are waited for, so that a broker can restart.
+/// How long to wait for blocked partition reassignments, which gives a broker time to restart.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 /// The maximum number of metadata polls while waiting for newly elected leaders to appear.
 const ELECTION_POLLS: usize = 50;
@@ -169,7 +169,8 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// Waits for as long as the copies take, unless they are blocked. `begun` of `total` reassignments were started.
+    /// Waits until the running partition reassignments complete, and times out only if they stay blocked. For progress reports, `begun`
+    /// is how many of the `total` reassignments have been started.
     async fn wait_for_reassignments(&mut self, begun: u64, total: u64) -> Result<()> {
         let mut checked_at = self.runtime.now();
         let mut stalled_since = None;
@@ -204,7 +205,7 @@ impl Mover<'_> {
         }
     }
 
-    /// The inventory when no replica is being copied between directories.
+    /// Waits until no replica is moving between log directories, and then returns the cluster's inventory of replicas and directories.
     async fn settled_inventory(&self) -> Result<Inventory> {
         loop {
             let inventory = Inventory::of(self.admin).await?;

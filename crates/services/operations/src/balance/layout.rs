@@ -1,4 +1,4 @@
-//! The replicas of all partitions while a plan is made, with the load of each broker.
+//! The working replica assignment that the balancer modifies while it computes a plan, with the resulting load of each broker.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use super::layout::Layout;
 
-/// Moves preferred leadership to brokers that lead at least two fewer partitions, which guarantees termination. Moves that also balance
-/// their own topic come first; otherwise one broker could lead all of a busy topic.
+/// Balances preferred leaders. Leadership moves only to a broker that leads at least two fewer partitions than the current leader, which
+/// guarantees termination. Moves that also improve the balance within their topic come first; otherwise one broker could lead all
+/// partitions of a busy topic.
 pub(super) fn even_out(layout: &mut Layout<'_>) {
     let mut of_topic = BTreeMap::<(&str, i32), i64>::new();
     for partition in &layout.partitions {

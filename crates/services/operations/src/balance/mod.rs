@@ -37,7 +37,8 @@ use crate::inventory::Inventory;
 
 /// A broker or log directory counts as balanced if its load is within this fraction of its target.
 const TOLERANCE: f64 = 0.05;
-/// Differences in bytes are measured against at least this much, so that a nearly empty cluster is balanced by counts alone.
+/// The minimum size in bytes relative to which an imbalance in disk usage is measured. It makes sizes negligible in a nearly empty
+/// cluster, which is then balanced by partition counts alone.
 const MIN_BYTE_SCALE: f64 = 4.0 * 1024.0 * 1024.0;
 
 /// A broker's replica count, bytes and leader count.
@@ -77,7 +78,8 @@ pub struct DirectoryMove {
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
     pub reassignments: Vec<Reassignment>,
-    /// Partitions that keep their replicas, and whose preferred leader does not lead.
+    /// The partitions that need only a preferred leader election: their replicas do not change, but the preferred replica is not the
+    /// leader.
     pub elections: Vec<TopicPartition>,
     /// The planned replica moves between log directories. Only brokers that no reassignment affects get any, because a new replica's
     /// directory is not known in advance.

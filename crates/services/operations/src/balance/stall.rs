@@ -1,4 +1,4 @@
-//! Why reassignments cannot finish.
+//! Diagnoses why partition reassignments are stalled.
 
 use headwater_client::TopicPartition;
 use headwater_client::messages::list_partition_reassignments_response::OngoingPartitionReassignment;

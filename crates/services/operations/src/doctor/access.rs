@@ -1,4 +1,4 @@
-//! Rules about access to the state of the services, in a cluster with an authorizer.
+//! The `headwater doctor` checks of who can access the services' internal state, in a cluster with an authorizer.
 
 use std::collections::BTreeSet;
 
@@ -32,15 +32,15 @@ fn applies(acl: &AclBinding, topic: &str, operation: AclOperation) -> bool {
     matches && [operation, AclOperation::All].contains(&acl.entry.operation)
 }
 
-/// The principals that have an operation on a topic only through an ALLOW on `*`.
+/// Returns the principals that may perform `operation` on `topic` only because of an ALLOW ACL on the wildcard topic `*`.
 fn wildcard_principals<'a>(access: &'a Access, topic: &str, operation: AclOperation) -> Vec<&'a str> {
     let (wildcards, others): (Vec<_>, Vec<_>) = access
         .topic_acls
         .iter()
         .filter(|acl| applies(acl, topic, operation))
         .partition(|acl| is_wildcard(acl) && acl.entry.permission_type == AclPermissionType::Allow);
-    // Ignore a wildcard ALLOW if another ACL covers it: a DENY removes the access, and an ALLOW by name or prefix shows that it is
-    // intended.
+    // Do not report a wildcard ALLOW if another ACL applies to the same principal and host. A DENY removes the access, and an ALLOW by
+    // topic name or prefix shows that the access is intended.
     let is_decided = |wildcard: &AclBinding| {
         others.iter().any(|AclBinding { entry, .. }| {
             (entry.principal == wildcard.entry.principal || entry.principal == ALL_USERS)

@@ -10,15 +10,16 @@ use crate::inventory::LogDirectory;
 
 const DISK_WARNING_DAYS: f64 = 14.0;
 const DAY_MS: f64 = 86_400_000.0;
-/// A partition is hot if it has this many times the average of its topic's other partitions.
+/// A partition is reported as hot if both its total record count and its count of new records are at least this multiple of the average
+/// of its topic's other partitions.
 const HOT_FACTOR: u64 = 4;
 /// Topics with fewer records are not checked for hot partitions.
 const MIN_HOT_RECORDS: u64 = 10_000;
 /// The average number of replicas per broker above which a finding is reported. This is Kafka's documented guideline: each replica adds
 /// to failover and restart time.
 const MAX_REPLICAS: u64 = 4_000;
-/// Balancing is recommended only if it reduces a broker's replicas, bytes or leaders by at least this fraction, and by the absolute
-/// minimums below.
+/// Balancing is recommended only if it reduces a broker's replicas, bytes or leaders by at least this fraction, and by at least the
+/// absolute amount in `MIN_RELIEF_AMOUNT`.
 const MIN_RELIEF: f64 = 0.2;
 const MIN_RELIEF_AMOUNT: Load = Load { replicas: 4, bytes: 64 * 1024 * 1024, leaders: 4 };
 
@@ -26,7 +27,8 @@ const MIN_RELIEF_AMOUNT: Load = Load { replicas: 4, bytes: 64 * 1024 * 1024, lea
 struct Growth<'a> {
     topic: &'a str,
     bytes_per_day: f64,
-    /// The bytes by which the log can grow until retention deletes as much as arrives.
+    /// How many more bytes the log can grow before it reaches its steady-state size, at which retention deletes data as fast as it is
+    /// produced.
     limit: f64,
 }
 

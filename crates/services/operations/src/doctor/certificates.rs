@@ -13,7 +13,7 @@ use crate::error::{Error, Result};
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Facts {
-    /// Adds the certificates of the listener that a client with `config` uses. It blocks.
+    /// Collects the TLS certificates that the brokers present to a client with `config`. This call blocks.
     pub fn add_certificates(&mut self, config: &ClientConfig) -> Result<()> {
         let Some(terms) = config.tls() else { return Ok(()) };
         for (broker, member) in

@@ -55,8 +55,8 @@ pub(super) fn hanging_transactions(facts: &Facts) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Reports groups that committed less than half of the records produced. The margin is needed because even a group that keeps up
-/// commits with a delay.
+/// Reports consumer groups whose committed offsets advanced by less than half the number of records produced during the sampling
+/// interval. The wide margin is needed because even a group that keeps up commits with a delay.
 pub(super) fn growing_lag(facts: &Facts) -> Vec<Finding> {
     let is_falling_behind =
         |produced: u64, consumed: u64| consumed * 2 < produced && produced - consumed >= MIN_LAG_GROWTH;

@@ -49,7 +49,8 @@ pub(super) struct Log {
     pub records: u64,
     /// The number of records written between the two measurements.
     pub new_records: u64,
-    /// The write rate, averaged over the last day; 0 once local retention limits a tiered log.
+    /// The records written per day, averaged over the last day. It is 0 for a tiered log whose local size is already limited by local
+    /// retention.
     pub records_per_day: f64,
 }
 
@@ -59,7 +60,7 @@ pub(super) struct Sample {
     pub batches: u64,
     pub records: u64,
     pub bytes: u64,
-    /// The highest average size of the records in one batch, as stored.
+    /// The stored size per record, in bytes, of the sampled batch with the largest records on average.
     pub largest_record: u64,
 }
 
@@ -73,7 +74,8 @@ pub(super) struct Group {
     pub topics: Vec<String>,
     /// The group's lag in the later of the two offset samples that `headwater doctor` takes.
     pub lag: u64,
-    /// The records produced between the two measurements, in the partitions for which the group has offsets.
+    /// The number of records produced between the doctor's two samples of offsets, in the partitions for which the group has committed
+    /// offsets.
     pub produced: u64,
     pub consumed: u64,
 }
@@ -107,7 +109,7 @@ pub(super) struct OpenTransaction {
     pub transactional_id: Option<String>,
 }
 
-/// Of the certificates that a broker shows, the one that expires first.
+/// The earliest-expiring certificate in the TLS chain that a broker presents.
 #[derive(Clone, Debug)]
 pub(super) struct Certificate {
     pub broker: i32,

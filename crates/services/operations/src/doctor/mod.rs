@@ -1,4 +1,5 @@
-//! Looks for settings and usage that will cause trouble. [`Facts`] are read from a cluster, and each rule is a function of them.
+//! Checks a cluster for settings and usage patterns that will cause problems. The cluster's state is first collected into [`Facts`], and
+//! each rule is then evaluated on that data.
 
 mod access;
 mod capacity;

@@ -50,7 +50,7 @@ pub(super) fn compacted(facts: &Facts) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Reports a metadata topic that can lose records which the tiered topics still need.
+/// Reports if the remote log metadata topic is configured so that it can lose records that tiered topics still need.
 pub(super) fn fragile_metadata(facts: &Facts) -> Vec<Finding> {
     let Some((_, partitions)) = facts.topics().find(|(name, _)| *name == METADATA_TOPIC) else {
         return Vec::new();

@@ -41,7 +41,8 @@ fn change(name: &str, value: Option<String>) -> AlterConfig {
     AlterConfig { name: name.to_owned(), operation, value }
 }
 
-/// Why this user cannot make exact copies with these names in the cluster; `None` if it can. The topics need not exist.
+/// Checks whether the user can create offset-preserving copies under these topic names in the cluster. Returns the reason if not. The
+/// topics need not exist.
 pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<String>> {
     let Some(first) = topics.first() else { return Ok(None) };
     let trial = (ConfigResource::new(ResourceType::Topic, first), vec![change(MARK, Some(true.to_string()))]);
@@ -89,8 +90,8 @@ pub async fn mark(runtime: &Runtime, admin: &Admin, topics: &[(String, Uuid)]) -
     set_marks(runtime, admin, &Vec::from_iter(topics), true).await
 }
 
-/// Promotes fully copied topics to ordinary topics, and records the topics that they were copied from. Afterwards all brokers accept
-/// ordinary produce requests for them.
+/// Removes the copy-in-progress mark from fully copied topics, and records the topics that they were copied from. Afterwards all brokers
+/// accept ordinary produce requests for them.
 pub async fn promote(runtime: &Runtime, admin: &Admin, topics: &[(String, TopicOrigins)]) -> Result<()> {
     set_marks(runtime, admin, topics, false).await
 }
@@ -132,7 +133,8 @@ async fn set_marks(
     Ok(())
 }
 
-/// Finds a broker that does not yet report the change to the topics' exact-copy setting.
+/// Finds a broker whose DescribeConfigs response does not yet reflect the change to the topics' `headwater.copy` setting. `is_marked` is
+/// the expected value.
 async fn lagging_broker(
     admin: &Admin,
     request: &DescribeConfigsRequest,

@@ -12,8 +12,8 @@ use crate::exact::PartitionLog;
 pub(super) const CHECKPOINT_GROUP: &str = "headwater-mirror";
 const PARTITIONS_PER_REQUEST: usize = 1_000;
 
-/// The source leader epoch and catch-up time of a mirrored partition. It is stored before the first batch of each leader epoch is copied,
-/// so the epoch at the mirror's log end is known after any crash.
+/// A mirrored partition's source leader epoch, and the time at which it was last caught up. This checkpoint is stored before the first
+/// batch of each leader epoch is copied, so that the epoch of the last mirrored record is known after a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     /// The source partition's leader epoch for offsets from `epoch_start` on; -1 if unknown.

@@ -77,7 +77,7 @@ impl Mirror<'_> {
         Ok(mirrored)
     }
 
-    /// The selected groups of a cluster, and the ids of the others.
+    /// Returns the state of the cluster's groups that are selected for mirroring, and the ids of those that are not.
     async fn groups_of(
         &self,
         admin: &Admin,

@@ -48,13 +48,14 @@ const COPY_AGAIN: &str = "To copy the topic again, delete it in the target.";
 pub struct MirrorOptions<'a> {
     pub has_topic: &'a dyn Fn(&str) -> bool,
     pub has_group: &'a dyn Fn(&str) -> bool,
-    /// The user has named topics, so only the ACLs of those topics and their groups are copied, and no quotas.
+    /// Whether the user selected specific topics to mirror. If so, only the ACLs of those topics and their groups are copied, and no
+    /// quotas.
     pub is_partial: bool,
     /// The replication factor of new mirror topics; `None` is the target cluster's default.
     pub replication_factor: Option<i16>,
 }
 
-/// The state of a mirror after a pass.
+/// The status of a mirror after one round of copying.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct MirrorStatus {
@@ -62,11 +63,11 @@ pub struct MirrorStatus {
     pub partitions: usize,
     /// The number of offsets in the source partitions.
     pub total: i64,
-    /// The offsets that the target has not committed yet.
+    /// The number of source offsets that have not yet been mirrored and committed on the target cluster.
     pub lag: i64,
     /// Whether the target cluster has all records that were committed on the source cluster when this mirroring pass started.
     pub caught_up: bool,
-    /// Whether all topics have switched over.
+    /// Whether all mirrored topics have been switched over to the target cluster.
     pub promoted: bool,
     /// Messages for the failures that stop a topic, or the schemas, from being mirrored until the user intervenes.
     pub failures: BTreeSet<String>,
@@ -99,7 +100,8 @@ pub struct Mirror<'a> {
     options: MirrorOptions<'a>,
     topics: BTreeMap<String, MirroredTopic>,
     partitions: BTreeMap<TopicPartition, Mirrored>,
-    /// The schema merge, if the target has its own `_schemas` topic. That topic is then not in `topics`.
+    /// Merges the source's schemas into the target's registry, if the target already has its own `_schemas` topic. That topic is then not
+    /// mirrored as one of `topics`.
     schemas: Option<SchemaMerge>,
     /// The notes for the user that were collected since the last refresh of the topics.
     notes: BTreeSet<String>,
@@ -138,7 +140,8 @@ impl<'a> Mirror<'a> {
         let runtime = self.clusters.runtime.clone();
         let mut refresh_at = runtime.now();
         let mut has_settled = false;
-        // An outage or a deleted topic can cause any error in the middle of a pass, so an error must repeat to end the mirror.
+        // Stop the mirror only on a repeated error, because an outage or a topic deletion during a mirroring pass can cause any error
+        // once.
         let mut tolerates_error = false;
         loop {
             let pass = async {

@@ -14,7 +14,7 @@ use super::{COPY_AGAIN, Mirror, PARTITIONS_AT_ONCE};
 use crate::error::{Error, Result};
 use crate::partition_log::{FetchedBatch, PartitionLog, invalid_batch, truncated};
 
-/// A partition with a backlog yields to the others after this many fetches.
+/// The maximum number of fetches for one partition in a mirroring pass, so that a partition with a backlog does not delay the others.
 const FETCHES_PER_PASS: usize = 32;
 
 /// The mirroring state of one partition: its offset ranges in the source and target clusters, and its checkpoint.
@@ -24,7 +24,8 @@ pub(super) struct Mirrored {
     pub source: Range<i64>,
     /// The source's last stable offset.
     pub stable_offset: i64,
-    /// The target partition's offset range. For a promoted topic, it ends at the offset at which the topic was promoted.
+    /// The target partition's offset range. If the topic has been switched over to the target cluster, the range ends at the switchover
+    /// offset.
     pub copy: Range<i64>,
     /// The partition's mirror checkpoint; `None` until it has been loaded for the target's log end offset and checked against the source
     /// cluster.
@@ -38,8 +39,8 @@ impl Mirror<'_> {
         self.outages.clear();
         let running = self.partitions.keys().filter(|name| self.topics[&name.topic].failure.is_none());
         let mut listed = BTreeMap::from_iter(running.map(|name| (name.clone(), [0; 5])));
-        // The order of these lookups keeps the results consistent while logs grow: no offset exceeds one listed later for the same log,
-        // and a copy's end offset never exceeds its source's.
+        // List the target's offsets before the source's, and lower offsets before higher ones. Even while the logs grow, the results are
+        // then consistent: start <= last stable <= end, and the target's end offset never exceeds the source's.
         let lookups = [
             (true, Earliest, ReadUncommitted),
             (true, Latest, ReadUncommitted),
@@ -111,8 +112,8 @@ impl Mirror<'_> {
 
     fn note_error(&mut self, name: &TopicPartition, error: &Error) {
         let remedy = match error {
-            // Treat these errors as temporary: a later mirroring pass reads the new offsets, or detects that another process has promoted
-            // the topic.
+            // Treat these errors as temporary. A later mirroring pass reads the new offsets, or detects that another process has switched
+            // the topic over to the target cluster.
             Error::Client(it)
                 if it.retriable()
                     || it.is(ErrorCode::OffsetOutOfRange)
@@ -173,8 +174,8 @@ impl Mirrored {
                 break;
             }
             let fetched = source.fetch(self.copy.end, checkpoint.epoch, ReadCommitted).await?;
-            // If the mirror has lagged for longer than the tombstone retention, the source may have removed a tombstone for a key that
-            // the target still has.
+            // Mark the copy for verification if the mirror has lagged for longer than the tombstone retention: the source may have
+            // removed a tombstone for a key that the target still has.
             let behind_ms = source.runtime.wall_clock_ms() - checkpoint.caught_up_ms;
             let may_lack_tombstones =
                 !self.copy.is_empty() && tombstone_lifetime_ms.is_some_and(|ms| behind_ms >= ms);

@@ -78,7 +78,8 @@ impl Entry {
         self.value["deleted"] == true
     }
 
-    /// The schema definition that an id identifies, without the default values that only some registries write.
+    /// Returns the fields that define a schema, for comparing schemas between registries. A field with its default value counts as
+    /// absent, because only some registries write defaults.
     fn definition(&self) -> [Option<&Value>; 5] {
         let is_default = |it: &Value| {
             it.is_null() || it.as_str() == Some("AVRO") || it.as_array().is_some_and(Vec::is_empty)
@@ -87,7 +88,8 @@ impl Entry {
             .map(|name| self.value.get(name).filter(|it| !is_default(it)))
     }
 
-    /// The non-null JSON fields of a registry setting's record value. `subject` is excluded, because only some registries write it there.
+    /// Returns the non-null JSON fields of a schemas topic record that stores registry settings. `subject` is excluded, because only some
+    /// registries include it in the value.
     fn settings(&self) -> BTreeMap<&String, &Value> {
         self.value
             .as_object()
@@ -98,7 +100,7 @@ impl Entry {
     }
 }
 
-/// The last value of each key of a schemas topic.
+/// A schema registry's state as read from its schemas topic: the latest value of each key.
 #[derive(Default)]
 struct Registry {
     topic_id: Uuid,
@@ -129,8 +131,8 @@ impl Registry {
         key.subject.take_if(|subject| subject.is_empty());
         let value = value.map(serde_json::from_slice).transpose()?.map(Value::Object);
         match (key.keytype.as_str(), value) {
-            // Apply subject deletions to the in-memory entries instead of copying the records, which would also delete schema versions
-            // registered only in the target.
+            // Apply a subject deletion to the in-memory entries. Copying the deletion record to the target registry would also delete
+            // schema versions that are registered only there.
             ("DELETE_SUBJECT", Some(value)) => {
                 let schema =
                     |version| Key { keytype: "SCHEMA".to_owned(), subject: key.subject.clone(), version };

@@ -1,4 +1,5 @@
-//! Copies the delivery states and counts of the records after a share group's start offsets.
+//! Copies a share group's in-flight state to the target cluster: the delivery state and delivery count of each record after the group's
+//! start offsets.
 //!
 //! Per-record delivery states are accessible only through ReadShareGroupState and WriteShareGroupState, which require CLUSTER_ACTION.
 
@@ -23,7 +24,8 @@ const ANY_EPOCH: i32 = -1;
 /// The delivery states "acknowledged" and "archived".
 const FINISHED: [i8; 2] = [2, 4];
 
-/// Copies the state of one partition. The group must have no members, and must have been reset to `start_offset` in the target.
+/// Copies a share group's state for one partition from the source cluster to the target. The group must have no members, and must have
+/// been reset to `start_offset` in the target.
 pub(super) async fn copy(group: &str, logs: [PartitionLog<'_>; 2], start_offset: i64) -> Result<()> {
     let runtime = logs[0].runtime;
     let [source, target] = logs.map(|log| SharePartition { group, log });
@@ -92,8 +94,8 @@ impl SharePartition<'_> {
         }
         let finished = state_batches.iter().filter(|it| FINISHED.contains(&it.delivery_state));
         let finished: i64 = finished.map(|it| it.last_offset - it.first_offset + 1).sum();
-        // Read the share state before writing it, which stores the current leader epoch. A leader discards state beyond the end offset of
-        // the stored epoch.
+        // Read the share state first, because a read makes the share coordinator store the current leader epoch. A partition leader
+        // discards share state beyond the end offset of the stored epoch.
         let state_epoch = self.read(end.leader_epoch).await?.state_epoch;
         let partitions = vec![write::PartitionData {
             partition: name.partition.0,

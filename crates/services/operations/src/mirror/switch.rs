@@ -25,11 +25,11 @@ const QUIET_TIME: Duration = Duration::from_secs(2);
 #[derive(Clone, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct SwitchPlan {
-    /// The topics to promote.
+    /// The mirrored topics to promote to ordinary, writable topics in the target cluster.
     pub topics: Vec<String>,
-    /// The offsets that are left to copy.
+    /// The mirror's lag: the number of offsets that are still to be copied to the target cluster.
     pub lag: i64,
-    /// The groups that get the source's offsets.
+    /// The groups whose committed offsets are copied from the source cluster during the switch-over.
     pub groups: Vec<String>,
     /// The ACLs to create.
     pub acls: Vec<String>,
@@ -38,7 +38,7 @@ pub struct SwitchPlan {
     pub notes: BTreeSet<String>,
     /// The problems that the user must fix before switching to the target cluster.
     pub blockers: BTreeSet<String>,
-    /// The source's ACLs, quotas and group settings that are copied.
+    /// The source cluster's ACLs, quotas and group settings, which the switchover copies to the target cluster.
     #[serde(skip)]
     state: Manifest,
     #[serde(skip)]
@@ -193,8 +193,8 @@ impl Mirror<'_> {
             let topic = &self.topics[&name.topic];
             let was_promoted = topic.has_promotion_offsets();
             let is_doubtful = was_promoted || mirrored.checkpoint.is_none_or(|it| it.needs_verification);
-            // Always compare the records of a manually promoted topic, because the target's own records may occupy the offsets of records
-            // that were never mirrored.
+            // Always compare the records of a mirror topic that was manually made writable, because records produced to it since may
+            // occupy the offsets of source records that were never mirrored.
             if (topic.is_promoted && !was_promoted) || (topic.is_copying() && (verifies_all || is_doubtful)) {
                 self.compare_records(name, &mut comparison).await;
             }
@@ -214,7 +214,7 @@ impl Mirror<'_> {
             refuse_if_any(NOT_SWITCHED, schemas.failure.clone())?;
         }
         let mut omissions = Vec::from_iter(self.topics.values().flat_map(|it| &it.refused_settings).cloned());
-        // Add the notes that are missing from the plan, which concern target topics that this run has created.
+        // Also report the notes that arose after the switch-over was planned. They concern target topics that this run has created.
         omissions.extend(self.notes.difference(&plan.notes).cloned());
         let target = self.clusters.target.clone();
         omissions.extend(cluster_state::restore_group_settings(&target, &plan.state, None).await?);
@@ -240,7 +240,7 @@ impl Mirror<'_> {
     async fn drain(&mut self, lag: i64, observer: &mut dyn Observer) -> Result<()> {
         let runtime = self.clusters.runtime.clone();
         let mut deadline = runtime.now() + RETRY_TIMEOUT;
-        // Force a reload of the checkpoints, which checks the source partitions for truncation.
+        // Clear the cached mirror checkpoints, because reloading them also checks the source partitions for truncation.
         self.partitions.values_mut().for_each(|it| it.checkpoint = None);
         let status = self
             .run(|status| {

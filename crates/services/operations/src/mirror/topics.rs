@@ -40,7 +40,7 @@ impl MirroredTopic {
         self.failure.is_none() && !self.is_promoted && !self.copy_id.is_zero()
     }
 
-    /// Whether the mirror topic's end offsets at promotion are recorded, which is the case once any switch-over has promoted it.
+    /// Whether a switchover has ever promoted this mirror topic to a normal topic, which records its end offsets at that time.
     pub(super) fn has_promotion_offsets(&self) -> bool {
         self.origins.end_offset(self.source_id, 0).is_some()
     }
@@ -103,7 +103,8 @@ fn durability_notes(
         .collect()
 }
 
-/// Checks why a cluster does not list `_schemas`. Fails if it exists, and returns a note if the user cannot find that out.
+/// Checks why `_schemas` is missing from a cluster's topic list. Fails if the topic exists but is protected from this user. Returns a
+/// warning if the user lacks DESCRIBE permission on it.
 async fn check_unlisted_schemas(admin: &Admin, cluster: &str) -> Result<Option<String>> {
     match admin.describe_topics(&[SCHEMAS_TOPIC.to_owned()]).await?.pop() {
         // No authorized operations means that `_schemas` is protected: the user may see only its replicas and settings.

@@ -92,8 +92,8 @@ async fn digests(logs: [PartitionLog<'_>; 2], end: i64, is_compacted: bool) -> R
     Ok(try_join(logs[0].digest(start..end), logs[1].digest(start..end)).await?.into())
 }
 
-/// Checksums each key's last record in both clusters, excluding keys that have later records. Only these are comparable, because the
-/// clusters compact at different times.
+/// Checksums the last record of each key within `offsets` in both clusters, skipping keys that have newer records after that range. Only
+/// a key's latest record can be compared, because the clusters compact at different times.
 async fn latest_values(logs: [PartitionLog<'_>; 2], offsets: Range<i64>) -> Result<[Digest; 2]> {
     let hasher = RandomState::new();
     let mut by_key = HashMap::<u64, [Option<u64>; 2]>::new();

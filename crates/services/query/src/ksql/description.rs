@@ -48,7 +48,7 @@ pub(crate) struct FieldInfo {
     pub name: String,
     pub schema: SchemaInfo,
     pub type_text: String,
-    /// `KEY` or `HEADER`, and absent for a value column.
+    /// The part of the record that holds the column: `KEY` or `HEADER`. Absent for a value column.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "type")]
     pub kind: Option<&'static str>,

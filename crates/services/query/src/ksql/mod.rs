@@ -1,5 +1,5 @@
-//! The bodies of ksqlDB's REST API. Keys are written in sorted order: the structs here declare their fields so, and entities pass
-//! through `to_sorted`.
+//! The request and response bodies of ksqlDB's REST API. JSON keys are written in sorted order: the structs here declare their fields in
+//! that order, and statement results are sorted by `to_sorted`.
 
 pub(crate) mod description;
 pub(crate) mod entity;
@@ -61,7 +61,7 @@ pub(crate) struct FinalMessage<'a> {
     pub warnings: Vec<String>,
 }
 
-/// `GET /info`.
+/// The response body of `GET /info`.
 #[derive(Serialize)]
 pub(crate) struct InfoResponse {
     #[serde(rename = "KsqlServerInfo")]

@@ -1,4 +1,5 @@
-//! Determines the cluster facts and the processing guarantee that are stored with a new persistent query.
+//! Inspects the cluster when a persistent query is created, to determine the values that are stored with the query, such as its
+//! processing guarantee.
 
 use std::time::Duration;
 
@@ -32,7 +33,8 @@ fn explicit_exactly_once(server: &Server, query: &PersistentQuery) -> Option<boo
         .map(|it| it == EXACTLY_ONCE)
 }
 
-/// Adds information from the cluster, which the planner lacks, to a new persistent query. The query's topics must exist.
+/// Completes a new persistent query with cluster information that the planner lacks, such as topic ids and end offsets. The query's
+/// topics must exist.
 pub(crate) async fn complete(
     server: &Server,
     application: &str,

@@ -17,7 +17,8 @@ use crate::unusable::{Policy, dead_letter_topic};
 
 /// The time to close a query, which must fit within the host's shutdown timeout.
 const CLOSE_TIMEOUT_MS: u64 = 8_000;
-/// `max.message.bytes` of internal topics, whose records can have a joined row and the source record for a dead letter.
+/// The `max.message.bytes` of a query's internal topics. It is large because one record can hold both a joined row and a copy of the
+/// source record, kept in case it must be dead-lettered.
 const INTERNAL_TOPIC_BYTES: usize = 8 << 20;
 /// The bytes subtracted from a size limit to allow for the batch header and the framing of a single record.
 const RECORD_OVERHEAD_BYTES: usize = 128;
@@ -25,7 +26,8 @@ const BATCH_BYTES: usize = 128 << 10;
 /// Kafka's default `max.message.bytes`, assumed if the principal may not describe a topic's configuration.
 const DEFAULT_MESSAGE_BYTES: usize = 1_048_588;
 const DEFAULT_AHEAD_MS: i64 = 3_600_000;
-/// The default watermark idle timeout for queries that use watermarks only to expire state. A longer timeout there delays no results.
+/// The default time after which an idle partition stops holding back the watermark, for queries that use watermarks only to expire state.
+/// It can be long, because it does not delay their results.
 const RETENTION_IDLE_TIMEOUT_MS: u64 = 60_000;
 const TRANSACTION_MARGIN_MS: usize = 10_000;
 
@@ -98,7 +100,8 @@ async fn write_limits(
     };
     let request_bytes = number(properties, "producer.max.request.size").unwrap_or(INTERNAL_TOPIC_BYTES);
     let usable = |topic_bytes: usize| topic_bytes.min(request_bytes).saturating_sub(RECORD_OVERHEAD_BYTES);
-    // Queries of plan format 1, which use no watermarks, have internal topics with the broker's default limits.
+    // Older queries (plan format 1, recognized by their lack of watermarks) do not override the record size and timestamp limits of their
+    // internal topics, so the broker's defaults apply.
     let has_own_limits = query.plan.uses_watermarks();
     let takes_any_time =
         has_own_limits && (query.plan.sink.is_none() || config("message.timestamp.type") == "LogAppendTime");
@@ -175,8 +178,8 @@ pub(super) async fn start(
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),
         );
     let policy = Policy::of(&properties);
-    // Fail on a key in the wrong partition unless the policy is to skip, because all later results for that key would be wrong. Queries
-    // of plan format 1 only report it, as they always have.
+    // Fail the query on a key in the wrong partition unless its error policy is to skip, because all later results for that key would be
+    // wrong. For compatibility, queries stored in the older plan format 1 only report such keys.
     let fails_if_misplaced = query.plan.uses_watermarks() && !matches!(policy, Policy::Skip);
     let pool = server.pool().await?.clone();
     let server = Arc::clone(server);

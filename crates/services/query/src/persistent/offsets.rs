@@ -17,8 +17,8 @@ use crate::offsets::{partitions, ranges};
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
 
-/// How often the offsets of inactive queries are committed again. This plus the commit interval of idle tasks must be within the
-/// minimum `offsets.retention.minutes`.
+/// How often the offsets of inactive queries are committed again, so that they do not expire. This interval plus the commit interval of
+/// idle tasks must not exceed the lowest possible `offsets.retention.minutes`.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(15);
 
 async fn committed(server: &Server, application: &str) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {
@@ -32,8 +32,8 @@ async fn committed(server: &Server, application: &str) -> Result<BTreeMap<TopicP
         .collect())
 }
 
-/// Commits the offsets at which a new query starts. So it processes exactly the records that are written after its statement, however
-/// long its group takes to start. Tables are always read from the beginning.
+/// Commits a new query's start offsets, so that they do not depend on how long its group takes to start. Unless `auto.offset.reset` is
+/// `earliest`, it processes exactly the stream records written after its statement. Tables are always read from the beginning.
 pub(crate) async fn commit_start_offsets(
     server: &Server,
     application: &str,
@@ -53,8 +53,8 @@ pub(crate) async fn commit_start_offsets(
     Ok(admin.alter_group_offsets(&server.name(application), offsets).await?)
 }
 
-/// Finds an input partition whose committed offset the query has lost. A recreated topic has no offsets either, but is restarted at
-/// offset 0 instead.
+/// Finds an input partition for which the query's consumer group has lost its committed offset. A recreated topic also has no committed
+/// offsets, but is not reported: the query reads it from offset 0.
 pub(super) async fn find_lost(
     server: &Server,
     application: &str,
@@ -64,8 +64,8 @@ pub(super) async fn find_lost(
     let committed = committed(server, application).await?;
     for source in query.plan.sources() {
         let Some(original) = query.topics.get(&source.topic) else {
-            // Only report missing offsets for plan format 1, which has no topic ids to distinguish lost offsets from a recreated topic.
-            // The Streams library checks stateful queries itself.
+            // For a query stored in plan format 1, report missing offsets without failing: it has no topic ids to distinguish lost
+            // offsets from a recreated topic. Skip stateful queries, which the Streams library checks itself.
             if !query.plan.is_stateful()
                 && committed.is_empty()
                 && ranges(&admin, &source.topic).await?.iter().any(|it| it.start < it.end)
@@ -83,8 +83,8 @@ pub(super) async fn find_lost(
         if admin.describe_topic(&source.topic).await?.id.to_string() == original.id {
             return Ok(missing.pop());
         }
-        // Report the missing offsets although the topic was recreated: the plan has only the original topic id, so they may also have
-        // been lost after an earlier recreation.
+        // The source topic was recreated, which explains why the query has no committed offsets. Warn anyway: only the original topic id
+        // is known, so the offsets may instead have been lost after an earlier recreation.
         report_missing_offsets(server, query, &source.topic);
         admin
             .alter_group_offsets(
@@ -167,8 +167,8 @@ pub(crate) async fn keep(
     Ok(())
 }
 
-/// Recommits an empty group's offsets so that they do not expire. It must be empty before they are read, or a leaving member's last
-/// commit could be overwritten. The broker rejects the commit if a member has joined since.
+/// Recommits an empty group's offsets so that they do not expire. The group must already be empty when the offsets are read, or a leaving
+/// member's last commit could be overwritten. The broker rejects the commit if a member has joined since.
 async fn renew(server: &Server, application: &str) -> Result<()> {
     let admin = server.context.clients().admin()?;
     let group = server.name(application);

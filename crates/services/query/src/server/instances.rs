@@ -17,7 +17,7 @@ use crate::mutex::lock;
 /// warning would otherwise never clear.
 const SKIP_WARNING_TIME: Duration = Duration::from_secs(3_600);
 
-/// The last records that a query could not use, and whether it still skips records.
+/// The last bad record that a query failed on and the last one that it skipped, and whether it is still skipping records.
 #[derive(Clone, Default)]
 pub(crate) struct BadRecordHistory {
     pub failed: Option<RecordLocation>,
@@ -109,7 +109,7 @@ impl Instances {
         }
     }
 
-    /// Notes the committed count of skipped records, and returns whether it has grown recently.
+    /// Stores a query's committed total of skipped bad records, and returns whether that total has grown recently.
     pub(crate) fn observe_skipped(&self, application: &str, count: u64) -> bool {
         let mut instances = lock(&self.0);
         let Some(instance) = instances.get_mut(application) else { return false };

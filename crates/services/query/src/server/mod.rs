@@ -25,7 +25,7 @@ use crate::processing_log::ProcessingLog;
 use instances::Instances;
 use transient_queries::TransientQueries;
 
-/// With this header, statements that change anything are refused. A read-only console sets it.
+/// The HTTP request header that makes the server reject statements that change anything. A read-only console sends it.
 const READ_ONLY: &str = "x-headwater-read-only";
 const OPEN_BACKOFF: Duration = Duration::from_secs(2);
 const MAX_DEFAULT_THREADS: usize = 12;
@@ -34,7 +34,7 @@ pub(crate) struct Server {
     pub context: Context,
     pub service_id: String,
     pub catalog: OnceCell<CatalogLog>,
-    /// Starts the tasks that follow the catalog.
+    /// A callback that runs when the SQL catalog is opened, and starts the background tasks that react to its changes.
     on_catalog_open: fn(&Arc<Server>, &CatalogLog),
     pool: OnceCell<Pool>,
     pub persistent: Instances,
@@ -196,7 +196,7 @@ impl Call {
         lock(&self.denial).insert(message).clone()
     }
 
-    /// A planner's error, as 403 if a missing permission caused it.
+    /// Converts a SQL planner error to an error response, with HTTP status 403 if it was caused by a missing permission.
     pub(crate) fn explain(&self, error: headwater_sql::Error) -> Failure {
         match lock(&self.denial).take() {
             Some(message) if error.message.contains(&message) => {
@@ -233,7 +233,7 @@ impl Call {
             .collect())
     }
 
-    /// A request to another service or server, with the caller's credentials.
+    /// Sends an HTTP request to another service or query server, with the caller's credentials.
     pub(crate) async fn send(
         &self,
         method: Method,
@@ -267,7 +267,7 @@ pub(crate) fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// A name as one segment of a URL's path.
+/// Percent-encodes a name for use as one segment of a URL path.
 pub(crate) fn path_segment(name: &str) -> String {
     headwater_http::percent_encode_name(name).to_string()
 }

@@ -12,7 +12,7 @@ use super::Call;
 use crate::failure::{Failure, Result, TOO_MANY_PUSH_QUERIES, TOO_MANY_REQUESTS};
 use crate::mutex::lock;
 
-/// How long a history query waits for another to end.
+/// How long a one-time query over stored records waits for another to finish, when the limit on concurrent queries is reached.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Clone)]

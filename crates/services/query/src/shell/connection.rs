@@ -1,4 +1,4 @@
-//! The shell's requests.
+//! Sends the SQL shell's HTTP requests to the SQL service.
 
 use std::time::Duration;
 

@@ -80,7 +80,7 @@ fn is_complete(mut text: &str) -> bool {
     is_terminated
 }
 
-/// The start of the word before `position`, and the names that can be there.
+/// Finds tab completions for the word before the cursor `position`. Returns the word's start position and the matching names.
 fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>) {
     let before = text[..position].trim_end_matches(|it: char| it.is_alphanumeric() || it == '_' || it == '`');
     let (word, upper) = (&text[before.len()..position], text.to_uppercase());

@@ -1,4 +1,4 @@
-//! `headwater sql`: a client of the service's `/script` resource, interactive or for scripts.
+//! The `headwater sql` shell, which sends statements to the query service's `/script` endpoint, either interactively or from a script.
 
 mod connection;
 mod editor;
@@ -19,7 +19,7 @@ use connection::Connection;
 pub use output::Format;
 use output::Output;
 
-/// Rows of a live result that arrive within this time are laid out together.
+/// How long the SQL shell collects the rows of a streaming result before it formats and prints them together.
 const LIVE_DELAY: Duration = Duration::from_millis(100);
 const GREETING: &str = "End a statement with ; and press Tab to complete a name. `help` shows examples.";
 const HELP: &str = "\
@@ -59,7 +59,7 @@ pub enum Outcome {
     Interrupted = 130,
 }
 
-/// What ends a script early, with the message for standard error.
+/// An early exit from a SQL script: the outcome, and the message to print to standard error.
 struct ScriptExit(Outcome, String);
 
 impl From<io::Error> for ScriptExit {

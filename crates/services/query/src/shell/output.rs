@@ -7,7 +7,7 @@ use serde_json::value::RawValue;
 use super::table::{Layout, printable, printable_lines};
 use crate::api::ColumnInfo;
 
-/// How many rows decide the widths of a table.
+/// The number of result rows from which a table's column widths are computed.
 const LAYOUT_ROWS: usize = 1_000;
 /// The minimum column width for a streaming query result. It leaves room for later rows, whose widths are unknown.
 const LIVE_WIDTH: usize = 13;
@@ -16,7 +16,7 @@ const LIVE_WIDTH: usize = 13;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     Table,
-    /// One object on a line for each row.
+    /// Prints each row as a JSON object on its own line.
     Json,
     Csv,
 }
@@ -35,7 +35,7 @@ pub(super) struct Output {
     shows_progress: bool,
 }
 
-/// A string without its quotes, and anything else as JSON. `None` is NULL.
+/// Converts a JSON result cell to display text: a string loses its quotes, and other values stay JSON. Returns `None` for NULL.
 fn text_of(cell: &RawValue) -> Option<String> {
     (cell.get() != "null").then(|| serde_json::from_str(cell.get()).unwrap_or_else(|_| cell.get().to_owned()))
 }

@@ -26,7 +26,8 @@ pub(super) struct Layout {
 }
 
 impl Layout {
-    /// Each column is as wide as its widest cell and at least `least`. Then the widest are narrowed until the table fits the screen.
+    /// Lays out a table. Each column starts as wide as its widest cell, with a minimum width of `least`. The widest columns are then
+    /// narrowed until the table fits the screen.
     pub(super) fn new(
         rows: &[Vec<String>],
         is_right_aligned: Vec<bool>,
@@ -70,7 +71,7 @@ impl Layout {
     }
 }
 
-/// How many bytes go on a line: whole words if possible, and at least one character.
+/// Returns the byte index at which to wrap `text` to `width` columns: after a whole word if possible, and after at least one character.
 fn line_end(text: &str, width: usize) -> usize {
     let mut used = 0;
     let overflow = text.char_indices().find(|(index, next)| {

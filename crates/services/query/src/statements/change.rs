@@ -152,7 +152,8 @@ impl Execution<'_> {
     async fn authorize(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         let mut needed: Vec<(AclOperation, &str)> = Vec::new();
         needed.extend(prepared.delete_topic.as_deref().map(|topic| (AclOperation::Delete, topic)));
-        // Also authorize the failed queries that RESUME or OR REPLACE restarts, even if the catalog stays unchanged.
+        // Also check the caller's permissions for the queries that RESUME or OR REPLACE would restart after a failure, even if the
+        // statement does not change the catalog.
         let restarted = after.queries().filter(|query| match &prepared.command.change {
             Change::SetPaused(Some(id), false) => *id == query.id,
             Change::SetPaused(None, false) => {

@@ -34,7 +34,8 @@ pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -
     Ok(call.producer().await?.send(record).await.map(drop)?)
 }
 
-/// Inserts JSON objects in their order, and returns an acknowledgement for each up to the first that fails.
+/// Inserts JSON objects as rows into the stream or table `target`, in order, and stops at the first object that is not a valid row.
+/// Returns a success or error acknowledgement for each object up to and including that one.
 pub(crate) async fn objects(call: &Call, target: &str, objects: Vec<&RawValue>) -> Result<Vec<InsertAck>> {
     let state = call.state().await?;
     let quoted = ['`', '"'].into_iter().find_map(|quote| target.strip_prefix(quote)?.strip_suffix(quote));

@@ -1,4 +1,5 @@
-//! SHOW, DESCRIBE and EXPLAIN. They leave out what uses a topic that the caller may not describe.
+//! Executes SHOW, DESCRIBE and EXPLAIN. Their results omit streams, tables and queries that use a topic which the caller is not
+//! authorized to describe.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -23,7 +24,7 @@ use crate::ksql::entity::{Entity, Property, TopicSummary, Variable};
 use crate::server::Call;
 use crate::{persistent, properties};
 
-/// A listing does not wait longer for the offsets of all its queries.
+/// The total time that a listing of queries waits for the offsets from which their lag is computed.
 const LAG_TIMEOUT: Duration = Duration::from_secs(5);
 
 fn kind_name(kind: SourceKind) -> &'static str {
@@ -34,7 +35,8 @@ fn topics_of(query: &PersistentQuery) -> Vec<&str> {
     query.plan.sources().into_iter().chain(&query.plan.sink).map(|source| source.topic.as_str()).collect()
 }
 
-/// The declared streams or tables, and then the processing log unless a declared source has its name.
+/// Lists the streams or tables whose topics the caller may see. The built-in processing log stream comes last, unless a declared stream
+/// or table has the same name.
 fn visible_sources(call: &Call, state: &State, kind: SourceKind, visible: &BTreeSet<String>) -> Vec<Source> {
     let is_declared = state.catalog.source(PROCESSING_LOG).is_some();
     let log = (!is_declared).then(|| processing_log_source(&call.server.processing_log.topic));

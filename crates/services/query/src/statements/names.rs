@@ -21,7 +21,8 @@ async fn hidden_topics(clients: &Clients, source: &Source) -> Result<Vec<String>
     Ok(names.filter(|name| name.eq_ignore_ascii_case(&source.name) && *name != source.topic).collect())
 }
 
-/// The statement that created a stream or table. It is empty if it reads a topic that the caller may not describe.
+/// Returns the SQL statement that created a stream or table, or an empty string if the statement reads a topic that the caller may not
+/// describe.
 pub(super) async fn visible_statement<'a>(call: &Call, state: &State, source: &'a Source) -> Result<&'a str> {
     // Return an empty statement for the processing log, which is not in the catalog and has no owner.
     let Some(ownership) = state.owners.sources.get(&source.name) else { return Ok("") };
@@ -31,7 +32,8 @@ pub(super) async fn visible_statement<'a>(call: &Call, state: &State, source: &'
 }
 
 impl Execution<'_> {
-    /// Authorizes a command's change to a catalog name. Returns the topics that the name may shadow; `None` for any topic.
+    /// Checks that the caller may create, change or drop the catalog object that a command names. Returns the topics that the object may
+    /// shadow by having their name; `None` means any topic.
     pub(super) async fn authorize_name(
         &self,
         state: &State,
@@ -61,8 +63,8 @@ impl Execution<'_> {
         Err(Failure::http(StatusCode::FORBIDDEN, message))
     }
 
-    /// Requires READ and WRITE on each topic that the name shadows, because SQL reads and inserts for that topic then use this stream
-    /// or table.
+    /// Requires READ and WRITE on each topic that a stream or table would shadow by having its name, because SQL statements that name the
+    /// topic then use the stream or table instead.
     async fn authorize_hiding(&self, source: &Source) -> Result<Vec<String>> {
         let hidden = hidden_topics(self.call.server.context.clients(), source).await?;
         for topic in &hidden {
@@ -77,8 +79,8 @@ impl Execution<'_> {
         Ok(hidden)
     }
 
-    /// Rejects another user's stream or table if its name shadows a topic that was created later, for which that user was never
-    /// authorized.
+    /// Rejects an ambiguous name that refers both to another user's stream or table and to a topic created later. That user was never
+    /// authorized to shadow the topic.
     pub(super) async fn require_unambiguous(&self, state: &State, source: &Source) -> Result<()> {
         let caller = &self.call.caller;
         let ownership = &state.owners.sources[&source.name];

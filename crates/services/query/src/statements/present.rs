@@ -28,7 +28,7 @@ fn table(output: &mut Output, titles: &[&str], rows: Vec<Vec<Value>>) {
     output.event(&ScriptEvent::End(String::new()));
 }
 
-/// A cell on one line. An absent value is empty.
+/// Converts a value to a single-line table cell. An absent value becomes an empty string.
 fn cell(value: &(impl Clone + Into<Value>)) -> Value {
     match value.clone().into() {
         Value::Null => "".into(),

@@ -1,4 +1,4 @@
-//! Runs a pull or history query.
+//! Runs a query that reads existing data and then ends: a pull query, or a history query over the records in topics.
 //!
 //! The start of the HTTP response is buffered. Until it is sent, the query can restart with wider inferred column types, and warnings can
 //! still be added to the response header.
@@ -24,7 +24,8 @@ use crate::offsets::{self, Range};
 use crate::persistent::longer_topic_retention_ms;
 use crate::server::Call;
 
-/// How long a query whose column types are final may delay its response header. The client needs the header to learn the query id.
+/// The maximum time for which a query may delay its response header once its column types are known. The client needs the header to learn
+/// the query id.
 const MAX_HOLD_TIME: Duration = Duration::from_secs(1);
 
 /// Where the records of one input come from.
@@ -45,8 +46,8 @@ impl Read {
             if let Some(records) = table.find(call, input).await {
                 return Ok(Read::Found(records));
             }
-            // Scan the state store only if it has all rows. A SOURCE table's topic is ahead of its store, and a table of plan format 1
-            // can have rows that are only in its topic.
+            // Scan the table's state store only if it has all rows. A SOURCE table's store lags its topic, and a table created with
+            // version 1 of the query plan format can have rows that are only in its topic.
             let store_has_all = query.is_some_and(|it| it.plan.sink.is_some() && it.plan.uses_watermarks());
             if store_has_all
                 && input.bounds.keys.is_none()
@@ -129,8 +130,8 @@ impl History {
         let select = if is_provisional { &self.select.provisional() } else { &*self.select };
         let max_bytes = call.server.context.settings().size("query.max.bytes");
         let mut run = block_in_place(|| Run::new(select, &host.as_host(), max_bytes))?;
-        // If the column types are provisional and the query has a LIMIT, buffer more rows, so that it can finish without inferring types
-        // from the whole topic.
+        // If the column types were inferred from only part of the topic and the query has a LIMIT, buffer more rows, so that it can
+        // finish without scanning the whole topic to infer them.
         let room = if is_provisional && select.limit.is_some() { max_bytes / 4 } else { MAX_ROW_BYTES };
         let mut response = Response {
             select,

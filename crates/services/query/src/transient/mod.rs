@@ -36,7 +36,7 @@ use push::Push;
 use scan::Scan;
 pub(crate) use survey::Survey;
 
-/// A query pauses to send its rows when they take this much memory.
+/// The memory limit for a query's buffered result rows. When it is reached, the query pauses and sends them.
 const MAX_ROW_BYTES: usize = 1 << 20;
 
 /// A transient query that the server has accepted and registered, ready to run.
@@ -124,7 +124,8 @@ impl Query {
         matches!(self.work, Work::Print { .. })
     }
 
-    /// Writes the header and the rows, and returns how the query ended, in ksqlDB's words.
+    /// Runs the query and writes its header and rows to `output`. Returns ksqlDB's final message, such as "Limit Reached" or "Query
+    /// Completed".
     pub(crate) async fn run(self, call: &Call, output: &mut Output) -> Result<&'static str> {
         let Query { registration, mut host, work } = self;
         let closed = output.until_closed();
@@ -145,7 +146,7 @@ impl Query {
             () = call.server.context.until_stopping() => return Err(Failure::unavailable("The server is stopping.")),
             () = registration.cancel.cancelled() => match output.is_live() {
                 true => "Query Terminated",
-                // A terminated query fails, so that a partial result is not mistaken for a complete one.
+                // Return an error if a finite query is terminated, so that its partial result is not mistaken for a complete one.
                 false => return Err(Failure::statement("The query was terminated.")),
             },
         };

@@ -21,7 +21,7 @@ use crate::ksql::{DELIMITED, FinalMessage, QueryItem, StreamHeader, V1_JSON};
 const MAX_QUEUED: usize = 16;
 const PIECE_BYTES: usize = 32 << 10;
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
-/// An empty line at this interval keeps proxies from closing a quiet response.
+/// The interval at which an idle streaming response sends an empty line, so that proxies do not close it.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +58,7 @@ pub(crate) struct Output {
     columns: Vec<Field>,
     is_live: bool,
     has_items: bool,
-    /// Whether records were skipped.
+    /// Whether the query's result is incomplete because records were skipped.
     pub(super) is_incomplete: bool,
     /// The warnings that have not been written to the response yet.
     warnings: Vec<String>,
@@ -141,14 +141,16 @@ impl Output {
         }
     }
 
-    /// Writes a script event as JSON if the response uses the script layout. Other response layouts omit these events.
+    /// Writes an event of a SQL script, such as a message, progress or an error, as JSON. Does nothing unless the response has the format
+    /// of the `/script` endpoint.
     pub(crate) fn event(&mut self, event: &ScriptEvent) {
         if self.layout == Layout::Script {
             self.json(event);
         }
     }
 
-    /// Adds warnings to the header of `/query-stream` if that has not been written, and otherwise to the end of the result.
+    /// Queues warnings for the query's response. They are sent in the `/query-stream` header if it has not been written yet, and
+    /// otherwise at the end of the result.
     pub(super) fn warn(&mut self, warnings: Vec<String>) {
         self.warnings.extend(warnings);
     }
@@ -261,7 +263,7 @@ impl Output {
         self.flush().await;
     }
 
-    /// Reports the scan's progress with the next rows, if there has been nothing else to send for a while.
+    /// Queues a scan progress event for the client, if nothing has been sent to it for a while.
     pub(super) fn progress(&mut self, read: u64, total: u64) {
         if self.last_write.elapsed() > PROGRESS_INTERVAL {
             self.event(&ScriptEvent::Progress { read, total });

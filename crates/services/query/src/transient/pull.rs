@@ -1,4 +1,5 @@
-//! Reads a table from the store of the query that maintains it, on this server or on the one that has the partition.
+//! Executes pull queries. A table is read from the state store of the persistent query that maintains it, either locally or on the SQL
+//! server that hosts the partition.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -23,7 +24,8 @@ pub(crate) const STORE_PATH: &str = "/ksql/store";
 pub(crate) const PAGE_PATH: &str = "/ksql/store/page";
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 const PAGE_BYTES: usize = 256 << 10;
-/// The maximum number of key lookups, counted once for each candidate partition. Above it, a table scan is cheaper.
+/// The maximum number of key lookups in one pull query. A key counts once for each partition that may hold it. Above this limit, a table
+/// scan is cheaper.
 const MAX_SEARCHES: usize = 10_000;
 
 #[derive(Serialize, Deserialize)]
@@ -53,7 +55,7 @@ pub(crate) struct Page<R> {
     next: Option<Vec<u8>>,
 }
 
-/// The key and the value in Base64, and the timestamp.
+/// A serialized record of a pull query result: its Base64-encoded key and value, and its timestamp.
 type WireRecord = (Option<String>, Option<String>, i64);
 
 fn to_wire(records: Vec<RawRecord>) -> Vec<WireRecord> {

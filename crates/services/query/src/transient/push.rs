@@ -17,10 +17,12 @@ use crate::offsets::{self, Range};
 use crate::properties::{OFFSET_RESET, Properties};
 use crate::server::Call;
 
-/// How long the cache holds updates back while the query lags; ksqlDB's commit interval.
+/// How often a push query flushes its cached table updates to the client while it is still catching up. It equals ksqlDB's commit
+/// interval.
 const FLUSH_INTERVAL: Duration = Duration::from_secs(2);
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
-/// The default of `watermark.idle.timeout.ms`. It is shorter than a persistent query's, because it delays every row.
+/// The default `watermark.idle.timeout.ms` for push queries. It is shorter than for persistent queries, because waiting for idle
+/// partitions delays every result row.
 const IDLE_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) struct Push {
@@ -47,7 +49,8 @@ impl Push {
         for input in &select.inputs {
             let mut ranges = offsets::of_source(call, state, &input.source).await?;
             match (input.source.kind, reset) {
-                // Records outside the bounds still advance the time of joins and closing windows.
+                // Skip records outside the query's bounds only if it has no join and closes no windows, because those need every record
+                // to advance stream time.
                 (SourceKind::Stream, Some("earliest"))
                     if select.inputs.len() == 1 && !select.closes_windows() =>
                 {
@@ -110,7 +113,8 @@ impl Push {
         let mut warn_at = Instant::now();
         while !run.is_done() && scan.fill().await? {
             scan.report_gap(host)?;
-            // Merge by time, then input index. Joined sources have lower indexes, so on a tie a table row precedes the lookup of it.
+            // Merge the records by time, then by input index. The inputs on the right of a join have lower indexes, so at equal times a
+            // table update is processed before the stream record that looks it up.
             let records = block_in_place(|| {
                 scan.merge(|it| (run.merge_time(input_of(it), &input_record(it)), input_of(it)))
             });

@@ -23,9 +23,10 @@ const POLL_RECORDS: usize = 4_000;
 /// The timeout of each consumer poll. A range that ends in a transaction marker is detected as complete only after this time.
 const POLL_TIMEOUT: Duration = Duration::from_millis(50);
 const FOLLOW_TIMEOUT: Duration = Duration::from_secs(1);
-/// With more buffered bytes than this, records are passed on without waiting for lagging partitions.
+/// The maximum number of bytes that a scan buffers to merge its partitions in order. Above it, records are returned without waiting for
+/// lagging partitions.
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
-/// The most that one call of [`Scan::merge`] returns, apart from its last record.
+/// The maximum number of record bytes that one call of [`Scan::merge`] returns. The last record may exceed the limit.
 const MAX_MERGED_BYTES: usize = 1 << 20;
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 const SAMPLED_PARTITIONS: usize = 16;
@@ -46,7 +47,8 @@ struct Part {
     is_paused: bool,
     /// Records before this offset can be merged without waiting for idle partitions.
     released_end: i64,
-    /// The partition's end offset when the current wait for idle partitions began. It becomes `released_end` when that wait times out.
+    /// This partition's end offset when the scan began waiting for idle partitions. If that wait times out, the records below this offset
+    /// are returned without further waiting (`released_end`).
     waiting_end: i64,
 }
 
@@ -89,7 +91,7 @@ pub(super) struct Scan {
     buffered_bytes: usize,
     /// The time spent in polls since a position last moved.
     stalled: Duration,
-    /// Offsets that the last fetch found deleted.
+    /// Set if the last fetch found that records were deleted before the scan could read them.
     gap: Option<Discontinuity>,
     /// When merging live records by timestamp, how long a record waits for idle partitions, which could still receive an earlier one.
     pub idle_timeout: Option<Duration>,
@@ -173,8 +175,8 @@ impl Scan {
         Ok(())
     }
 
-    /// Starts the timeout during which the records known so far wait for idle partitions, or releases those records once it has expired.
-    /// They are then merged with all records written until that time.
+    /// Limits how long records are held back for idle partitions during the merge by timestamp. The first call starts a timeout for the
+    /// records known so far. After it expires, a call releases them, to be merged with all records written until then.
     async fn advance_wait(&mut self, timeout: Duration) {
         let Some(release_at) = self.release_at else {
             self.release_at = Some(Instant::now() + timeout);
@@ -298,8 +300,8 @@ impl Scan {
         }
     }
 
-    /// Merges the partitions' buffered records in the given `order` and returns the next ones. Within the memory limit, it stops where a
-    /// record that is not fetched yet could come first.
+    /// Merges the partitions' buffered records in the given `order` and returns the next ones. Unless the memory limit is reached, the
+    /// merge stops as soon as a record that is not fetched yet could be next in that order.
     pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(&SharedRecord) -> T) -> Vec<SharedRecord> {
         let mut parts: Vec<&mut Part> = self.parts.values_mut().collect();
         let head =
@@ -343,8 +345,8 @@ impl Scan {
     }
 }
 
-/// The newest records of a topic, or its oldest if the last offsets have only tombstones and transaction markers. Remote storage is read only
-/// if the local logs yield no record.
+/// Reads a sample of up to `count` of a topic's newest records. Falls back to the oldest records if the last offsets hold only tombstones
+/// and transaction markers. Remote storage is read only if the local logs yield no record.
 pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec<RawRecord>> {
     call.require(AclOperation::Read, topic).await?;
     let mut whole = offsets::ranges(&call.caller.clients().admin()?, topic).await?;

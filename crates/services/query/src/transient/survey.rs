@@ -76,7 +76,7 @@ impl Survey {
         Ok(())
     }
 
-    /// Plans the statement. Also returns the JSON topics that it has sampled.
+    /// Plans the SQL statement. Also returns the JSON topics whose records were sampled to infer their columns.
     pub(super) fn plan(&self, call: &Call, host: &Arc<QueryHost>) -> (Result<Box<Select>>, BTreeSet<String>) {
         let topics = SurveyedTopics { call, examples: &self.examples, sampled: Mutex::default() };
         let planner = Planner {

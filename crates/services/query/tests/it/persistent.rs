@@ -1,4 +1,4 @@
-//! Persistent queries and the catalog, on one server and on two.
+//! Tests of persistent queries and the SQL catalog, with one server and with two.
 
 use headwater_client::Record;
 use headwater_serdes::block_on;

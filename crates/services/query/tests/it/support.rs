@@ -179,7 +179,7 @@ impl Reply<'_> {
     }
 }
 
-/// The start of an hour that is recent enough for the topics' retention.
+/// Returns the start of the previous hour, a timestamp recent enough that retention does not delete the test's records.
 pub fn recent_ms() -> i64 {
     (std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() as i64 / 3600 - 1) * 3_600_000
 }

@@ -15,8 +15,8 @@ fn a_recreated_table_does_not_have_the_rows_of_the_dropped_one() {
     it.produce(["real", "test"].map(|key| record("a", 0, json!({"v": 1})).with_key(key)));
     it.run(&format!("{TABLE} CREATE TABLE t AS SELECT * FROM a;"));
     it.await_rows("SELECT COUNT(*) FROM t;", "[2]");
-    // Also wait for the rows in the topic, which a query with ROWOFFSET reads. The commit marker can be written after the store has the
-    // rows.
+    // Also wait until the rows are visible in the table's topic, which a query with ROWOFFSET reads. The state store can have the rows
+    // before the topic has their commit marker.
     it.await_rows("SELECT COUNT(ROWOFFSET) FROM t;", "[2]");
     let created = it.run("DROP TABLE t; CREATE TABLE t AS SELECT * FROM a WHERE k <> 'test';");
     it.await_rows("SELECT k FROM t;", r#"["real"]"#);

@@ -99,7 +99,8 @@ fn memory_is_limited_and_a_reader_that_does_not_read_holds_its_query_back() {
     let client = server.client();
     client.run(ORDERS);
     produce(&broker, (0..3_000).map(|count| order("tea", count)));
-    // The query returns 60 MB in total. It divides by zero, so that the error metric counts the processed records.
+    // The query returns 60 MB in total. It divides by zero in each row on purpose, so that the error metric shows how many records it has
+    // processed.
     let wide = format!("SELECT '{}', count / 0 FROM orders", "x".repeat(20_000));
     let mut reply = client.post("/query-stream", &format!("{wide};"));
     let header: Value = serde_json::from_str(&reply.line().unwrap()).unwrap();

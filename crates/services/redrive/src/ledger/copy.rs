@@ -12,7 +12,7 @@ use super::{LEDGER_TOPIC, Ledger};
 pub struct LedgerCopy(BTreeMap<String, Ledger>);
 
 impl LedgerCopy {
-    /// Extracts the topic id from the record key of a redrive ledger entry: the text before the first `/`.
+    /// Extracts the topic id from the key of a redrive progress record: the text before the first `/`.
     #[must_use]
     pub fn topic_id(key: &[u8]) -> Option<&str> {
         Some(str::from_utf8(key).ok()?.split_once('/')?.0)

@@ -179,7 +179,8 @@ async fn a_letter_without_a_copy_is_read_from_its_source_and_does_not_loop() {
     assert_eq!(records.iter().map(|it| it.text()).collect::<String>(), "abba");
     assert_eq!(records[3].header("own"), Some(&b"kept"[..]));
 
-    // A repeated failure must be detected although a share group's dead letter lacks the redrive count header.
+    // Dead-letter a redriven record again. It must be skipped as a repeated failure, even though a share group's dead letter lacks the
+    // redrive count header.
     cluster.produce([Record { value: Some(b"a".into()), ..reference(records[3].offset) }]).await;
     let again = cluster.execute(&Options::default()).await;
     assert_eq!((again.sent, reasons(&again)[0]), (0, (SkipReason::FailedAgain, 1)));

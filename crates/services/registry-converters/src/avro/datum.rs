@@ -1,4 +1,5 @@
-//! Avro's binary encoding without a registry, for container files. Unlike in a Kafka record, top-level bytes have a length.
+//! Avro binary encoding without a schema registry, for Avro container files. A top-level `bytes` value has a length prefix here, which it
+//! lacks in a Kafka record.
 
 use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, Value, json};
 use headwater_schema::SchemaType;

@@ -29,7 +29,7 @@ pub(super) enum Layout {
     /// An Avro map, or an array of records with a key and a value: the bytes are the same.
     Map(Box<[Node; 2]>),
     Record(Vec<Node>),
-    /// A union of one type, or of one type and null.
+    /// An Avro union with exactly one non-null branch, and optionally a null branch.
     Nullable(Vec<Node>),
     /// An Avro union of several non-null types, which maps to a Connect struct with one field for each non-null branch.
     Union(Vec<(Option<usize>, Node)>),

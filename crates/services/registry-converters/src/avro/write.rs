@@ -150,7 +150,7 @@ impl Types<'_> {
         Ok(Object::of_type("record").with("name", name).with("namespace", namespace).with("fields", fields))
     }
 
-    /// A default value in Avro's JSON, where each byte is a character.
+    /// Converts a Connect default value to Avro's JSON encoding, which represents bytes as a string with one character per byte.
     fn default(&self, value: &Value) -> Result<Value> {
         let latin1 = |bytes: &[u8]| bytes.iter().copied().map(char::from).collect::<String>().into();
         Ok(match value {
@@ -181,7 +181,7 @@ impl Types<'_> {
     }
 }
 
-/// Appends a record of [`schema_text`]'s schema.
+/// Appends a Connect value to `out` in Avro's binary encoding, following the Avro schema that [`schema_text`] generates.
 pub(crate) fn write(
     out: &mut Vec<u8>,
     schema: Option<&Schema>,

@@ -7,7 +7,8 @@ mod write;
 pub(crate) use read::Reader;
 pub(crate) use write::schema_text;
 
-/// The name of a struct with a field for each branch of a `oneOf`.
+/// The Connect schema name of a struct that represents a JSON Schema `oneOf`, with one field for each branch.
 const ONE_OF: &str = "io.confluent.connect.json.OneOf";
-/// The name of a string that has the JSON text of a value whose schema does not say its type. Sinks know it from Debezium.
+/// The Connect schema name for a string that contains JSON text, used for values whose JSON Schema declares no type. It is Debezium's
+/// name, so sink connectors already recognize it.
 const JSON_TEXT: &str = "io.debezium.data.Json";

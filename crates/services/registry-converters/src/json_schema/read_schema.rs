@@ -182,7 +182,8 @@ impl<'a> Mapper<'a> {
         })
     }
 
-    /// The properties of an object and of its `allOf`, with their `connect.index`.
+    /// Converts the properties of a JSON Schema object, including those under `allOf`, to Connect fields. Appends each to `fields` with
+    /// its `connect.index`.
     fn properties(&mut self, located: Located<'a>, fields: &mut Vec<(Option<i32>, Field)>) -> Result<()> {
         for part in items(located.json.get("allOf")) {
             self.enter(located.at(part), |mapper, part| mapper.properties(part, fields))?;

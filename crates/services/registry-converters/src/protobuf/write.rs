@@ -1,4 +1,4 @@
-//! From Connect to Protobuf. Fields are numbered by their position.
+//! Converts Connect schemas and values to Protobuf. Fields are numbered by their position.
 
 use std::collections::BTreeSet;
 
@@ -276,7 +276,7 @@ fn write_single(
     }
 }
 
-/// The wire type and the bits of a number or boolean.
+/// Returns the Protobuf wire type of a number or boolean, and its value as the raw 64 bits to encode.
 fn bits(value: &Value) -> (WireType, u64) {
     match value {
         Value::Float32(number) => (WireType::Fixed32, number.to_bits().into()),

@@ -34,7 +34,7 @@ fn data(schema: Schema, payload: &str) -> SchemaAndValue {
     SchemaAndValue::new(schema, value)
 }
 
-/// A change event, which uses one struct twice.
+/// Builds a test change event in which two fields have the same struct schema.
 fn event() -> SchemaAndValue {
     let row = row_schema().optional().build();
     let envelope =

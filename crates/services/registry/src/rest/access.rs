@@ -1,4 +1,4 @@
-//! What Kafka's ACLs allow a caller to do with schemas. `docs/secure/service-access.md` has the table.
+//! Authorizes schema registry requests with Kafka ACLs. `docs/secure/service-access.md` lists the ACLs that each operation needs.
 //!
 //! A subject has the ACLs of its topic. A version is also readable if a readable schema references it, because that schema cannot
 //! be used without it.
@@ -32,7 +32,8 @@ fn topic_of(subject: &Subject) -> Option<&str> {
     subject.topic().or_else(|| subject.topic_before_record_name())
 }
 
-/// The topic names whose ACLs apply to a subject; at least one. An ACL for any of them is enough.
+/// Returns the topic names whose ACLs control access to a subject. There is always at least one name, and permission on any of them is
+/// enough.
 fn acl_names(subject: &Subject) -> impl Iterator<Item = &str> {
     topic_of(subject).into_iter().chain(subject.topic().is_none().then(|| subject.unqualified()))
 }

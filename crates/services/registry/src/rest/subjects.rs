@@ -92,13 +92,14 @@ pub(super) async fn register(call: Call) -> Reply {
         call.require_context(&state, &subject).await?;
         return call.write(state, decide, respond).await;
     };
-    // Authorize a registration that changes nothing as a read, because serializers register their schemas and imports at each start.
+    // Require only read permission if the registration changes nothing, because serializers re-register their schemas and imports at each
+    // start.
     let snapshot = Arc::clone(&state);
     match call.instance.compute(move || decide(&snapshot)).await? {
         Ok(decision) if decision.records.is_empty() => {
             let entry = call.readable_version(&state, &subject, Ok(decision.response)).await;
-            // Return the original write denial for an unreadable version, because a different error would let the caller confirm a
-            // guessed schema.
+            // The caller lacks write access, but the schema is already registered. If the caller may not read it either, return the same
+            // authorization error as for a new schema, so that the response does not confirm a guessed schema.
             respond(entry.map_err(|_| denial)?).await
         }
         _ => Err(denial),

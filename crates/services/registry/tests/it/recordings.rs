@@ -59,8 +59,8 @@ fn replay(registry: &Instance, exchange: &Value) -> crate::support::Reply {
 /// Whether the recorded request with this path is excluded from the comparison, because Headwater's response differs from Confluent's on
 /// purpose.
 fn is_excepted(path: &str) -> bool {
-    // For a subject with a control character, Confluent returns Jetty's HTML error page. For the subject `rs`, its community edition
-    // silently drops rule sets. Both cases have their own tests.
+    // Exclude two subjects, which have their own tests. One has a control character, for which Confluent returns Jetty's HTML error page.
+    // The other, `rs`, has rule sets, which Confluent's community edition silently drops.
     path.starts_with("/subjects/a%01b/") || path.starts_with("/subjects/rs/")
 }
 

@@ -17,7 +17,7 @@ use crate::error::{ErrorKind, Result};
 use crate::format::Format;
 use crate::instances::{Instance, InstanceId, LockedInstance, Subscription};
 
-/// Bounds the memory of an instance's prefetched records.
+/// The fetch size limit of a REST Proxy consumer instance, which bounds the memory of its prefetched records.
 const FETCH_MAX_BYTES: usize = 4 << 20;
 
 /// The URL path parameters that identify a consumer instance: the group id and the instance name.

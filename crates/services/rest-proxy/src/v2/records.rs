@@ -103,7 +103,7 @@ pub(super) async fn fetch(
                     record.offset, error.message
                 )));
             }
-            // Return the records before the unreadable one. A later request reports the error.
+            // Stop at the record that cannot be deserialized, and return those before it. A later request reports the error.
             Err(_) => break,
         }
     }

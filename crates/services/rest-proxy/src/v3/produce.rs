@@ -22,7 +22,7 @@ use crate::format::{Format, SchemaChoice, Serializer, from_base64};
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NewRecord {
-    /// Identifies the record's result in a batch.
+    /// A client-chosen id that identifies this record's result in the response to a batch produce request.
     id: Option<String>,
     partition_id: Option<i32>,
     headers: Option<Vec<Header>>,

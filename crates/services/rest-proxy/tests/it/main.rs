@@ -70,7 +70,7 @@ impl Proxy {
         error["message"].as_str().unwrap().to_owned()
     }
 
-    /// Returns the path of a new instance that reads `t` from its start.
+    /// Creates a REST consumer instance that reads the topic `t` from the beginning, and returns its URL path.
     #[track_caller]
     fn subscribe(&self, group: &str, format: &str) -> String {
         let settings =

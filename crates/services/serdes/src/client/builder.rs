@@ -93,7 +93,8 @@ impl Builder {
         Ok(RegistryClient::with(http, cache))
     }
 
-    /// A client of another service with a JSON API, with the same settings. `name` is for messages.
+    /// Builds a client for a JSON API other than the schema registry, using this builder's settings. `name` identifies that service in
+    /// messages.
     pub fn build_json(self, name: &'static str) -> Result<super::JsonClient> {
         self.http(super::http::Api { name, media_type: "application/json" }).map(super::JsonClient::new)
     }

@@ -55,7 +55,7 @@ pub(super) struct Http {
     pub read_timeout: Duration,
     pub max_retries: u32,
     pub retry_wait: Duration,
-    /// The endpoint that responded last.
+    /// The index of the registry URL to try first: the one that responded most recently.
     pub preferred: AtomicUsize,
 }
 

@@ -22,8 +22,8 @@ impl JsonClient {
         Self { http: Arc::new(http), threads: Arc::new(Semaphore::new(MAX_CONCURRENT_REQUESTS)) }
     }
 
-    /// The body of a successful response; null if it has none. The segments of the path are percent-encoded here, and `query` is
-    /// empty or begins with `?`.
+    /// Sends an HTTP request, and returns the JSON body of a successful response, or null if it has none. This function percent-encodes
+    /// the path `segments`. `query` must be empty or begin with `?`.
     pub async fn call(
         &self,
         method: &str,

@@ -149,7 +149,7 @@ impl RegistryClient {
         self.get(format!("/subjects/{}/versions", path_segment(subject))).await
     }
 
-    /// The subjects and versions that have the schema which `id` means in the context of `subject`.
+    /// Lists the subjects and versions that use the schema `id`. The id is looked up in the schema context of `subject`.
     pub async fn usages(&self, subject: &str, id: i32) -> Result<Vec<(String, i32)>> {
         let usages: Vec<Usage> = self.get_by_id(&format!("/schemas/ids/{id}/versions"), subject).await?;
         Ok(usages.into_iter().map(|it| (it.subject, it.version)).collect())

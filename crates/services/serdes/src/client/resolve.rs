@@ -16,7 +16,7 @@ use super::RegistryClient;
 use super::bodies::{SchemaBody, path_segment};
 use crate::{Error, Reference, ResolvedSchema, Result, SchemaText};
 
-/// The most schemas that one references, directly or indirectly.
+/// The maximum number of schemas that one schema may reference, directly or indirectly.
 const MAX_REFERENCES: usize = 1000;
 
 /// The prefix `:.context:` of a subject; empty in the default context.
@@ -89,8 +89,8 @@ impl RegistryClient {
         outcome
     }
 
-    /// Requests a resource by schema id, with `subject` to select the context. In the default context, a 404 is retried without it,
-    /// because a record's schema need not be in its topic's subject.
+    /// Sends a registry lookup by schema id, passing `subject` to select the schema context. In the default context, a 404 is retried
+    /// without `subject`, because a record's schema need not be registered under its topic's subject.
     pub(super) async fn get_by_id<T: DeserializeOwned>(&self, path: &str, subject: &str) -> Result<T> {
         if !subject.is_empty() {
             match self.get(format!("{path}?subject={}", path_segment(subject))).await {
@@ -112,7 +112,7 @@ impl RegistryClient {
         Ok(Arc::new(ResolvedSchema::new(schema, &dependencies)?))
     }
 
-    /// Names and texts of the transitive references, each before the schemas that use it.
+    /// Fetches the names and texts of all directly or indirectly referenced schemas. Each is listed before the schemas that use it.
     async fn dependencies(&self, owner: &str, references: &[Reference]) -> Result<Vec<(String, String)>> {
         enum Step {
             Fetch(Reference),

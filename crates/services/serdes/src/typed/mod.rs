@@ -34,7 +34,7 @@ pub enum SchemaSelection {
     /// The Rust type's schema, which is registered if it is new (`auto.register.schemas=true`).
     #[default]
     Register,
-    /// The Rust type's schema, which must be a version of the subject (`auto.register.schemas=false`).
+    /// Uses the schema derived from the Rust type, which must already be registered under the subject (`auto.register.schemas=false`).
     Lookup,
     /// The subject's latest version (`use.latest.version=true`). Values are converted to it, or checked against it.
     Latest,
@@ -104,8 +104,8 @@ pub struct Serde<M> {
     settings: Settings,
     /// The cached writers, one set for values and one for keys.
     writers: Arc<[Writers; 2]>,
-    /// A lock-free cache of the first few pairs of topic and wire-format schema id prefix that are known to refer to the schema derived
-    /// from the Rust type.
+    /// A lock-free cache of the schema ids that are known to identify the Rust type's own schema. It holds the first few that are seen,
+    /// each as a topic and a wire-format prefix.
     own_prefixes: Arc<[OnceLock<OwnPrefix>; MAX_OWN_PREFIXES]>,
 }
 
@@ -130,7 +130,8 @@ struct Settings {
     placement: IdPlacement,
     selection: SchemaSelection,
     normalize: bool,
-    /// Whether the serde handles keys. The blocking traits do not pass that with each call.
+    /// Whether this serde is for record keys rather than values. The synchronous serializer and deserializer traits have no parameter for
+    /// that.
     is_for_keys: bool,
 }
 
@@ -211,7 +212,7 @@ impl<M: Mapping> Serde<M> {
         self.changed(|settings| settings.normalize = true)
     }
 
-    /// Makes this the key serde of a `TypedTopic`. An `AsyncTopic` does not need this.
+    /// Configures this serde for record keys instead of values. This is needed for a `TypedTopic`, but not for an `AsyncTopic`.
     #[must_use]
     pub fn for_keys(self) -> Self {
         self.changed(|settings| settings.is_for_keys = true)

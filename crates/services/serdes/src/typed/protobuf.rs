@@ -1,4 +1,5 @@
-//! Protobuf: prost writes and reads, and prost-reflect has the schema of a generated type.
+//! The Protobuf serde for generated Rust types. It encodes and decodes with the `prost` crate, and gets a type's schema from
+//! `prost-reflect`.
 
 use std::marker::PhantomData;
 

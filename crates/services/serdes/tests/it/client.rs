@@ -9,7 +9,8 @@ use headwater_serdes::{
 
 use crate::Cluster;
 
-/// A server that gives these responses, one for each connection, and returns the heads of the requests.
+/// Starts a mock HTTP server that sends these responses, one per connection. Returns its URL and a thread that yields each request's
+/// request line and headers.
 fn server(responses: &'static [(u16, &str)]) -> (String, JoinHandle<Vec<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());

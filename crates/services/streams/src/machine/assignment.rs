@@ -83,7 +83,7 @@ impl fmt::Display for Endpoint {
     }
 }
 
-/// The instances that have the task of one input partition.
+/// The application instances that host the active and standby tasks for one input partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Hosts {
     pub(crate) active: Option<Endpoint>,

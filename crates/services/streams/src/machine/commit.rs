@@ -30,8 +30,9 @@ pub(crate) fn hash(name: &str) -> i32 {
     partition_for_key(name.as_bytes(), i32::MAX)
 }
 
-/// The records that an application with [`on_unusable_record`](crate::Application::on_unusable_record) could not use, from the
-/// committed offsets of its group. The count covers all instances and restarts, and no work that was rolled back.
+/// Returns the number of records that an application with [`on_unusable_record`](crate::Application::on_unusable_record) could not
+/// process, as stored with its group's committed offsets. The count covers all instances and restarts, and excludes work that was rolled
+/// back.
 pub fn unusable_records<'a>(offsets: impl IntoIterator<Item = &'a CommittedOffset>) -> u64 {
     offsets
         .into_iter()

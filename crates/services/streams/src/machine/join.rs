@@ -1,4 +1,5 @@
-//! The topology as a joining member sends it. Lists are sorted as Kafka Streams sorts them, because the coordinator compares topologies.
+//! Builds the topology description that a member sends when it joins a streams group. Its lists are sorted as in Kafka Streams, because
+//! the coordinator compares the members' topologies.
 
 use std::collections::BTreeMap;
 

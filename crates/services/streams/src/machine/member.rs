@@ -31,7 +31,8 @@ use crate::error::{Error, ErrorKind};
 const LEAVE_EPOCH: i32 = -1;
 const MIN_BACKOFF_MS: u64 = 50;
 const MAX_BACKOFF_MS: u64 = 1_000;
-/// How long a source topic may be missing, since the coordinator's metadata can lag behind a new topic.
+/// How long a member tolerates the coordinator reporting a source topic as missing. The coordinator's metadata may not have a newly
+/// created topic yet.
 const MISSING_SOURCE_GRACE_MS: u64 = 15_000;
 
 const STALE_TOPOLOGY: i8 = 0;
@@ -65,7 +66,7 @@ pub(crate) enum Step {
 
 #[derive(Debug)]
 pub(crate) struct Member {
-    /// The heartbeat with which the member joins, without tasks.
+    /// The StreamsGroupHeartbeat request that the member sends to join the group. It lists no tasks.
     join: StreamsGroupHeartbeatRequest,
     phase: Phase,
     /// The coordinator's last assignment.
@@ -96,7 +97,8 @@ pub(crate) struct Member {
 struct OffsetReports {
     refused: bool,
     in_flight: bool,
-    /// The interval between reports of task offsets; 0 while the coordinator has none for this member, as after a failover.
+    /// The interval at which this member reports its task offsets in heartbeats. It is 0 while the coordinator has no task offsets for
+    /// this member, as after a coordinator failover.
     interval_ms: u64,
     sent_ms: u64,
     sent: Option<TaskOffsets>,
@@ -173,7 +175,8 @@ impl Member {
         self.target_is_new
     }
 
-    /// The assignment that the thread is to have. The thread closes its other tasks and then calls [`Member::reconciled`].
+    /// Returns the target assignment for the stream thread to adopt. The thread closes the tasks that are not in it, and then calls
+    /// [`Member::reconciled`].
     pub(crate) fn take_assignment(&mut self) -> Assignment {
         self.target_is_new = false;
         self.held.extend(&self.target);
@@ -288,7 +291,8 @@ impl Member {
         }
     }
 
-    /// Moves the next heartbeat earlier by at most a quarter of its delay, so that the members of a pool wake their thread together.
+    /// Moves the next heartbeat earlier, by at most a quarter of its delay, to align it with the other heartbeats of the Streams
+    /// applications in the same thread pool. Their shared heartbeat thread then wakes up less often.
     pub(crate) fn align_heartbeat(&mut self, now_ms: u64) {
         const ALIGNMENT_MS: u64 = 500;
         if self.due_ms >= now_ms + 4 * ALIGNMENT_MS {
@@ -326,7 +330,7 @@ impl Member {
         }
     }
 
-    /// A heartbeat was refused or had no response.
+    /// Handles a heartbeat that was rejected or got no response.
     pub(crate) fn on_error(&mut self, now_ms: u64, error: &headwater_client::Error) {
         let is_joined = match self.phase {
             Phase::Joined { .. } => true,

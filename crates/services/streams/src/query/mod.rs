@@ -26,7 +26,7 @@ use crate::state::GLOBAL;
 
 const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 
-/// The partition of a key, and the instances that have it.
+/// The state store partition that holds a key, and the application instances that host that partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Location {
@@ -38,7 +38,7 @@ pub struct Location {
     pub standbys: Vec<Endpoint>,
 }
 
-/// Queries of one store, with serialized keys and values. Cheap to clone.
+/// A handle for interactive queries on one state store, using serialized keys and values. Cheap to clone.
 #[derive(Clone)]
 pub struct StoreReader {
     instance: Arc<Instance>,
@@ -83,7 +83,8 @@ impl StoreReader {
         StoreReader { allows_standby: true, ..self }
     }
 
-    /// Reads this partition only, also for a key. A store whose input has a custom partitioner needs it.
+    /// Restricts all queries, including key lookups, to one partition. This is required if the store's input topic is written with a
+    /// custom partitioner.
     #[must_use]
     pub fn partition(self, partition: i32) -> StoreReader {
         StoreReader { partition: Some(partition), ..self }

@@ -19,7 +19,8 @@ pub struct WindowedValue<K, V> {
     pub value: V,
 }
 
-/// Queries of one store. Cheap to clone. All methods fail as [`StoreReader::query`] does, and if `K` or `V` is not the store's type.
+/// A typed handle for interactive queries on one state store. Cheap to clone. Its methods return the errors of [`StoreReader::query`],
+/// and also fail if `K` or `V` is not the store's type.
 pub struct TableReader<K, V> {
     store: StoreReader,
     types: PhantomData<fn() -> (K, V)>,
@@ -67,7 +68,7 @@ impl<K: Data, V: Data> TableReader<K, V> {
         self.store.locate(&self.encode(key)?)
     }
 
-    /// The value of a key.
+    /// Looks up the value of a key in the state store.
     pub async fn get(&self, key: impl Into<K>) -> Result<Option<V>> {
         let entries = self.store.query(Query::Get { key: self.encode(key)? }).await?;
         Ok(entries.first().map(|entry| self.store.spec().decode_value(&entry.value)).transpose()?)

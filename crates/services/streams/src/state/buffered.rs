@@ -1,4 +1,5 @@
-//! The store that a task writes to: uncommitted changes in memory, over the committed contents.
+//! The state store that a stream task writes to. It buffers uncommitted changes in memory, and reads merge them with the committed
+//! contents.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -19,7 +20,7 @@ type Writes = BTreeMap<Box<[u8]>, Option<Slice>>;
 /// A range of store keys, whose end is exclusive.
 type KeyRange = (Box<[u8]>, Box<[u8]>);
 
-/// Uncommitted changes. The writes are newer than the deleted ranges.
+/// A state store's uncommitted changes. The range deletions apply first, and then the writes.
 #[derive(Default)]
 pub(super) struct Changes {
     pub(super) deleted_ranges: Vec<KeyRange>,
@@ -126,7 +127,8 @@ impl BufferedStore {
         Ok(())
     }
 
-    /// Merges the committed entries with `writes`, which are those of the same range in the same order.
+    /// Scans a key range by merging the store's committed entries with the uncommitted `writes`, which must cover the same range in the
+    /// same order.
     fn merge<'a>(
         &self,
         range: (&[u8], Option<&[u8]>),

@@ -53,8 +53,8 @@ impl Directory {
     }
 }
 
-/// Reads the process id from its file, or writes a new one if it is missing or invalid. The instance then joins as a new process, which
-/// only delays its first assignment.
+/// Reads the Streams process id from its file, or writes a new id if the file is missing or invalid. With a new id, the instance joins
+/// the group as a new process, which only delays its first assignment.
 fn read_or_write_process_id(path: &Path, new_process_id: Uuid) -> io::Result<Uuid> {
     match fs::read(path) {
         Ok(bytes) => match String::from_utf8_lossy(&bytes).trim().parse() {

@@ -1,4 +1,5 @@
-//! All persistent stores of an instance in one fjall keyspace, so that they share one memtable, one journal and one block cache.
+//! Keeps all persistent state stores of an instance in one keyspace of fjall, an embedded LSM-tree database, so that they share one
+//! memtable, one journal and one block cache.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -31,13 +32,13 @@ pub(super) const MAX_KEY_BYTES: usize = u16::MAX as usize - 4;
 const FORMAT_VERSION: u8 = 1;
 const STORES: &[u8] = b"\0\0\0\0s";
 const GARBAGE: &[u8] = b"\0\0\0\0g";
-/// The memtable size limit. It is small to save memory; merging more tables at once offsets the extra compactions.
+/// The memtable size limit. It is small to save memory. To make up for the more frequent flushes, each compaction merges more tables.
 const MEMTABLE_BYTES: u64 = 10 << 20;
 /// The number of level 0 tables that triggers a compaction. fjall throttles writes at 20 or more.
 const LEVEL_0_TABLES: u8 = 16;
 const TABLE_BYTES: u64 = 32 << 20;
-/// The number of fjall background threads. The first hands compactions to the others and spins while they are all busy, which took a
-/// fifth of the CPU time with two threads.
+/// The number of background threads of fjall, the state stores' storage engine. One thread dispatches compactions and busy-waits while
+/// all others are busy. With only two threads, that wasted a fifth of the CPU time.
 const WORKER_THREADS: usize = 4;
 /// The journal size limit. It is the smallest that fjall accepts, because the journal is replayed at startup.
 const JOURNAL_BYTES: u64 = 64 << 20;
@@ -59,7 +60,7 @@ pub(super) struct Disk {
 struct Numbers {
     highest: u32,
     garbage: BTreeSet<u32>,
-    /// The key after which garbage collection of the first removed store resumes.
+    /// The key after which garbage collection resumes deleting the data of the first state store in the list of removed stores.
     cursor: Option<Vec<u8>>,
 }
 
@@ -241,8 +242,9 @@ impl Disk {
         }
     }
 
-    /// Writes a store's changes and checkpoint. Range deletions go first, in separate batches, because an expired window segment can be
-    /// of any size. A crash in between leaves the old checkpoint without some entries whose deletion is committed.
+    /// Writes a store's changes and checkpoint to disk. Range deletions are written first, in separate batches, because an expired window
+    /// segment can be of any size. After a crash in between, the store has its old checkpoint and lacks only entries whose deletion was
+    /// already committed.
     pub(super) fn commit(
         &self,
         id: &StoreId,

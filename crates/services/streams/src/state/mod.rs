@@ -53,7 +53,8 @@ pub(crate) enum StoreStatus {
 /// The database for the stores of an instance with a state directory.
 pub(crate) enum Storage<'a> {
     Own,
-    /// The pool's shared database, unless the instance directory already has its own database.
+    /// Keep the state stores in the database that several streams applications share, unless this instance's state directory already has
+    /// its own database.
     Shared(&'a SharedDatabase),
     /// The topology has no stores.
     None,
@@ -82,7 +83,7 @@ struct Registry {
     directory: Option<Directory>,
 }
 
-/// The stores and the identity of one process.
+/// The state stores and the process id of one instance of a streams application.
 #[derive(Clone)]
 pub(crate) struct State {
     pub(crate) process_id: Uuid,

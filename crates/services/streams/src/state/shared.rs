@@ -1,4 +1,5 @@
-//! The database of a pool, in `STATE_DIR/@pool/instance-N/stores`. Each application has a keyspace that is named after its id.
+//! The state database that the Streams applications in a thread pool share, in `STATE_DIR/@pool/instance-N/stores`. Each application has
+//! a keyspace that is named after its id.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -13,8 +14,8 @@ use super::directory::Directory;
 use super::disk::{Database, Disk, ExistingStore, OpenError, open_or_replace};
 use crate::error::{Error, ErrorKind, Result};
 
-/// The name of the pool's state directory. It cannot collide with an application id, which is part of topic names and so cannot contain
-/// `@`.
+/// The name of the state directory shared by a pool of streams applications. It cannot collide with an application id, which is part of
+/// topic names and so cannot contain `@`.
 const DIRECTORY: &str = "@pool";
 const BLOCK_CACHE_BYTES: u64 = 64 << 20;
 
@@ -32,7 +33,7 @@ struct OpenDatabase {
 
 impl OpenDatabase {
     fn new(state_dir: &Path) -> Result<OpenDatabase> {
-        // Use a dummy process id for the pool's directory, because each application has its own.
+        // The shared state directory needs no Streams process id, because each application has its own, so pass a zero id.
         let directory = Directory::lock(state_dir, DIRECTORY, Uuid::ZERO)?;
         let path = directory.path.join("stores");
         let database = open_or_replace(&path, || Database::open(&path, BLOCK_CACHE_BYTES))?;

@@ -226,7 +226,8 @@ fn deleting_an_application_releases_its_tables() {
     let directory = StateDir::new("released");
     let database = SharedDatabase::new(&directory.0);
     let (disk, _) = database.open("app").unwrap();
-    // Hold a keyspace handle, as a sealed journal does. It keeps the keyspace's directory from being deleted.
+    // Keep a handle to the fjall keyspace open, as fjall's sealed journal files do. That prevents the deletion of the keyspace's
+    // directory.
     let keyspace = disk.database.fjall.keyspace("app", fjall::KeyspaceCreateOptions::default).unwrap();
     drop(disk);
     keyspace.insert("key", "value").unwrap();

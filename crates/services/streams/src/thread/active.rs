@@ -1,4 +1,4 @@
-//! An active task that processes records: it feeds the topology's task from the consumer and sends its output.
+//! Runs an active stream task: passes consumed records to the topology, and produces its output.
 
 use std::any::Any;
 use std::time::Duration;
@@ -30,7 +30,8 @@ pub(super) const TURN_TIME: Duration = Duration::from_millis(10);
 const TURN_OUTPUT_BYTES: usize = 1 << 20;
 /// The maximum number of records between two checks of a task's time and output limits.
 const MAX_STEP_RECORDS: usize = 256;
-/// An input that has buffered this much is not polled, however few records it holds.
+/// The maximum bytes buffered for one input partition. At this size the partition is no longer polled, even if it has buffered only a few
+/// records.
 const BUFFERED_BYTES: usize = 1 << 20;
 
 struct Input {
@@ -64,7 +65,7 @@ pub(super) struct ActiveTask {
     /// committed offsets.
     awaits_first_commit: bool,
     has_run: bool,
-    /// Unusable records that were found outside the topology and are not handled yet.
+    /// Input records that were rejected by checks outside the topology's operators, and that still await error handling.
     unusable: Vec<UnusableRecord>,
     schema_wait: SchemaWait,
     /// The bad input record that makes the application fail. Offsets are committed only up to this record, so it is read again after a
@@ -155,8 +156,8 @@ impl ActiveTask {
         self.inputs.iter().filter(|input| input.exists).map(|input| input.partition.clone())
     }
 
-    /// Seeks the consumer to the task's committed offsets; without one, `auto.offset.reset` applies. It must already be assigned
-    /// [`ActiveTask::partitions`].
+    /// Seeks the consumer to the task's committed offsets; `auto.offset.reset` applies to partitions that have none. The consumer must
+    /// already be assigned [`ActiveTask::partitions`].
     pub(super) fn seek(&self, consumer: &Consumer) -> Result<()> {
         for input in &self.inputs {
             if let Some(CommittedOffset { offset, .. }) = input.committed {
@@ -226,7 +227,8 @@ impl ActiveTask {
         inputs.map(|(index, input)| Some(input.lag? + self.task.buffered_records(index) as i64)).sum()
     }
 
-    /// Moves fetched records into the task's buffers. The consumer reports a discontinuity of any task's input here.
+    /// Moves fetched records into the task's buffers. Returns any discontinuity that the consumer reports, such as a truncated log or a
+    /// recreated topic. It may concern another task's input.
     pub(super) fn fill(&mut self, consumer: &Consumer, limit: usize) -> Result<Option<Discontinuity>> {
         for (index, input) in self.inputs.iter_mut().enumerate().filter(|(_, input)| input.exists) {
             let buffered = self.task.buffered_records(index);
@@ -291,14 +293,14 @@ impl ActiveTask {
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<bool> {
-        // Produce no output until an input offset is known, because a commit without offsets cannot be fenced.
+        // Produce no output until the task has an input offset to commit, because only the offset commit can fence a zombie member.
         if !self.has_offsets() || self.awaits_first_commit {
             return Ok(false);
         }
         self.handle_unusable(instance, output).await?;
         self.has_run = true;
         let (mut has_consumed, began) = (false, instance.runtime.now());
-        // Double the number of records between clock checks, so that slow user code is noticed early and fast code rarely reads the
+        // Check the clock after 1 record, then 2, 4 and so on, so that slow user code is noticed early and fast code rarely reads the
         // clock.
         let mut step = 1;
         while began >= self.schema_wait.retry_at
@@ -342,8 +344,8 @@ impl ActiveTask {
     async fn handle_unusable(&mut self, instance: &Instance, output: &mut Output<'_>) -> Result<()> {
         for found in self.task.take_unusable().into_iter().chain(std::mem::take(&mut self.unusable)) {
             if unusable::decide(&instance.config, &found).is_break() {
-                // Fail without committing earlier work, because the record may already have changed state. Only a record that failed
-                // deserialization cannot have.
+                // Fail without committing earlier work, because the bad record may already have changed a state store. The exception is a
+                // record that could not be deserialized, which has changed nothing.
                 if found.cause != Cause::Unreadable {
                     return Err(Error::new(ErrorKind::BadRecord, found.to_string()));
                 }
@@ -390,8 +392,8 @@ impl ActiveTask {
             let written = outcome
                 .map_err(|error| Error::from(error).context(format_args!("task {} cannot write", self.id)))?;
             if let Some(index) = store {
-                // Never move the checkpoint back for an unknown offset (-1). It then lags, and a restore reapplies some changelog
-                // records.
+                // If the changelog write returned an unknown offset (-1), keep the store's checkpoint instead of moving it back. The
+                // checkpoint then lags, so a restore reapplies some changelog records.
                 let next = self.store_mut(index).checkpoint.offsets.entry(written.partition).or_default();
                 *next = (written.offset + 1).max(*next);
             }

@@ -1,4 +1,5 @@
-//! A stream thread: it processes its active tasks in turns, restores the others in between, and commits all tasks together.
+//! A stream thread: it processes its running tasks in turn, restores the state of its other tasks in between, and commits all tasks
+//! together.
 //!
 //! There is one way to recover. Whenever the thread is fenced, or the outcome of a write or commit is an error, it aborts, drops
 //! its clients and tasks with their uncommitted changes, and opens the tasks again from the committed offsets and the changelogs.

@@ -54,7 +54,7 @@ struct Offsets {
     changelogs: LogRanges,
 }
 
-/// A background task that looks up the offsets of opening tasks, concurrently with the stream thread's loop.
+/// A background lookup of the offsets for stream tasks that are being opened. It runs concurrently with the stream thread's loop.
 struct Lookup {
     tasks: Vec<(TaskId, Role, Vec<BufferedStore>)>,
     result: oneshot::Receiver<Result<Offsets>>,

@@ -69,7 +69,7 @@ enum Sender<'p> {
 pub(super) struct Output<'p> {
     sender: Sender<'p>,
     partition_counts: BTreeMap<String, i32>,
-    /// Chooses the partition of records without a key; it changes with each call of `send`.
+    /// A counter that selects the partition for records without a key. It changes with each call of `send`.
     turn: u32,
 }
 
@@ -98,8 +98,8 @@ impl Output<'_> {
         Ok(count)
     }
 
-    /// Enqueues records, one call of the producer for each partition. It waits while the producer's buffer is full, which is
-    /// the back-pressure on processing.
+    /// Passes output records to the producer, in one call per partition. Waits while the producer's buffer is full, which applies
+    /// back-pressure to processing.
     pub(super) async fn send(
         &mut self,
         records: &[OutputRecord<'_>],

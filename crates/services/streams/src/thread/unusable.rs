@@ -1,4 +1,4 @@
-//! The policy for records that cannot be used.
+//! The error handling policy for records that cannot be deserialized or processed.
 
 use std::ops::ControlFlow;
 
@@ -12,7 +12,7 @@ use super::output::{Deliveries, Output};
 use crate::config::{BadRecords, Config};
 use crate::error::Result;
 
-/// Whether Kafka's default partitioner, murmur2, would put a key into another partition.
+/// Whether Kafka's default partitioner (murmur2) would assign `key` to a partition other than `partition`.
 #[must_use]
 pub fn is_misplaced(key: &[u8], partition: i32, partition_count: i32) -> bool {
     partition_count > 1 && partition_for_key(key, partition_count) != partition

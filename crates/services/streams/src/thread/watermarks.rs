@@ -1,4 +1,5 @@
-//! Derives watermarks from the group's committed offsets, whose metadata has the time of each source partition.
+//! Derives event-time watermarks from the group's committed offsets. Each commit's metadata holds the event time that its source
+//! partition has reached.
 //!
 //! A task commits its input offsets only after its output is written. So a repartition topic's end offsets, if listed after the committed
 //! offsets were read, cover all records up to the committed partition times. A source partition whose task is lagging, restoring or
@@ -22,8 +23,8 @@ use crate::lookup::{self, LogRanges};
 
 /// How often a watermark lookup polls the group's committed offsets.
 const COMMIT_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How long a lookup of the alignment watermark waits for lagging source partitions to commit. The watermark then advances only to just
-/// before their committed times.
+/// How long to wait for lagging source partitions to commit before records buffered for timestamp alignment are released. After this
+/// timeout, the watermark advances only to just before those partitions' committed event times.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 const POLLS_PER_IDLE_TIMEOUT: u32 = 5;
 
@@ -48,7 +49,8 @@ impl Watermarks {
         Watermarks { probe: Probe { instance: Arc::clone(instance), admin }, thread, rounds }
     }
 
-    /// Cancels the running watermark lookups, because they assume a previous watermark that a new task may not have received.
+    /// Cancels the watermark computations in progress. Each continues from the previous watermark, which a newly assigned task may not
+    /// have received.
     pub(super) fn restart(&mut self) {
         self.rounds.fill_with(|| None);
     }
@@ -100,8 +102,8 @@ struct Probe {
 }
 
 impl Probe {
-    /// Starts a background lookup of the next watermark. `time` is the previous watermark for `WatermarkKind::Windows`, and the timestamp
-    /// that the tasks wait for with `WatermarkKind::Alignment`.
+    /// Starts a background task that computes the next event-time watermark. For `WatermarkKind::Windows`, `time` is the previous
+    /// watermark. For `WatermarkKind::Alignment`, it is the timestamp that the stream tasks are waiting for.
     fn spawn(self, spec: WatermarkSpec, time: i64, thread: usize) -> Round {
         let (sender, result) = oneshot::channel();
         let running = self.instance.runtime.clone().spawn_local("streams-watermark", async move {
@@ -129,8 +131,8 @@ impl Probe {
         Ok((time, self.ranges(&inputs).await?))
     }
 
-    /// Returns the next window watermark: the earliest committed time among the source partitions that are not idle. Waits until that is
-    /// later than the previous watermark, `known`.
+    /// Returns the next watermark for closing windows: the lowest event time committed for any source partition that is not idle. Waits
+    /// until that time is later than the previous watermark, `known`.
     ///
     /// A partition's idle timeout starts when another partition's event time gets ahead of it, not at its own last record. Otherwise the
     /// first batch after a quiet period would make the other partitions' batches late.
@@ -164,8 +166,9 @@ impl Probe {
         }
     }
 
-    /// The watermark up to which records buffered for timestamp alignment may be released: `wanted`, or earlier if lagging partitions may
-    /// still have records before it. Records written after this call are ignored, because live processing would also handle them later.
+    /// Computes the timestamp up to which records that are buffered for ordering by timestamp may be released. This is `wanted`, or
+    /// earlier if a lagging partition may still have older records. Records produced after this call are ignored, because live processing
+    /// would also handle them later.
     async fn alignment_time(&self, topics: &[String], wanted: i64) -> Result<i64> {
         let ranges = self.ranges(topics).await?;
         let commits = self.await_commits(&ranges, CATCH_UP_TIMEOUT).await?;

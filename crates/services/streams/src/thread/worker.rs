@@ -29,8 +29,8 @@ const TICK: Duration = Duration::from_millis(250);
 const IDLING_TICK: Duration = Duration::from_millis(10);
 /// How long the thread tries to abort its transaction. After that, the next producer or the transaction timeout aborts it.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
-/// How often idle tasks commit their offsets again. Once the group is empty, offsets expire by their commit time, and the shortest
-/// retention is a minute.
+/// How often idle tasks commit their offsets again to keep them from expiring. Once the group is empty, offset retention counts from the
+/// last commit, and it can be as short as one minute.
 const RECOMMIT_INTERVAL: Duration = Duration::from_secs(20);
 /// The idle time after which a pooled stream thread becomes dormant: its fetches use this as their maximum wait, and it no longer wakes
 /// every [`TICK`].
@@ -325,7 +325,7 @@ impl Worker {
         }
     }
 
-    /// Flushes the tasks. Returns the member and its offsets, or `None` if there is nothing to commit.
+    /// Flushes the stream tasks. Returns this member's group metadata and the offsets to commit, or `None` if there is nothing to commit.
     async fn prepare_commit(&mut self, output: &mut Output<'_>) -> Result<Option<(GroupMetadata, Offsets)>> {
         let is_dirty = |task: &mut ActiveTask| {
             task.needs_commit() || task.requests_commit() || task.uncommitted_bytes() > 0

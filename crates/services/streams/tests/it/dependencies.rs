@@ -1,4 +1,4 @@
-//! A user's project compiles the library without the broker and the services.
+//! Checks that the Streams library does not depend on the broker or the services, so that users' projects need not compile them.
 
 use std::process::Command;
 

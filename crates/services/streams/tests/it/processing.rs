@@ -74,8 +74,8 @@ async fn uncommitted_state_beyond_its_limit_is_committed_early() {
     eventually(Some(1), async || count_of(&running, "w0").await).await;
 }
 
-/// All stream records have later timestamps than all but the last table record, so with small fetches the join must repeatedly wait for
-/// the table.
+/// A stream-table join must process its inputs in timestamp order. Here almost all table records precede the stream records, so with
+/// small fetches the join must repeatedly wait for the table.
 #[tokio::test]
 async fn a_join_reads_its_inputs_in_timestamp_order() {
     const COUNT: i64 = 2_000;

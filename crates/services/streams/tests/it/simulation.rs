@@ -1,5 +1,5 @@
-//! Instances that are killed, frozen, cut off, added and removed while brokers fail, in virtual time. `HEADWATER_SEEDS` sets the
-//! number of runs. Stores are in memory, and outlive their instance as a state directory would.
+//! Simulation tests in virtual time, in which streams instances are killed, paused, disconnected, added and removed while brokers fail.
+//! `HEADWATER_SEEDS` sets the number of runs. State stores are in memory, but survive their instance as a state directory would.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -242,7 +242,7 @@ impl World {
         self.start_brokers();
     }
 
-    /// The committed records of a topic, once nothing is written to it any more.
+    /// Reads all committed records of a topic. Call it only after writes to the topic have stopped.
     fn read(&self, topic: &'static str) -> Vec<(String, Vec<u8>)> {
         self.on_clients(async move |runtime, mut settings| {
             settings.extend(properties([

@@ -27,11 +27,11 @@ use crate::concurrent::join_all;
 
 pub const ROW: Row = Row { key: ApiKey::AddPartitionsToTxn, decides: ApiHandler::Broker(handle) };
 
-/// The first version that brokers send, for many transactions.
+/// The first AddPartitionsToTxn version that is sent by brokers rather than clients. It can batch several transactions.
 const FROM_BROKERS: i16 = 4;
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 2;
-/// The `transaction.version` level that a broker uses on behalf of its clients.
+/// The `transaction.version` level that is assumed for AddPartitionsToTxn requests that a broker sends on behalf of a producer.
 const BROKERS_VERSION: i16 = 2;
 
 type Verdicts = BTreeMap<TopicPartition, ErrorCode>;

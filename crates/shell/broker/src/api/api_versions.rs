@@ -111,8 +111,8 @@ fn answer(scope: Scope, version: i16, image: &Image, kraft_version: i16) -> ApiV
     }
 }
 
-/// Kafka's rule for the name and version of a client's software: letters, digits, dots and dashes, the last two not at
-/// the ends (`ApiVersionsRequest.SOFTWARE_NAME_VERSION_PATTERN`).
+/// Checks a client software name or version against Kafka's rule (`ApiVersionsRequest.SOFTWARE_NAME_VERSION_PATTERN`): only letters,
+/// digits, dots and dashes, starting and ending with a letter or digit.
 fn is_software_name(text: &str) -> bool {
     let bytes = text.as_bytes();
     let inner = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'-');

@@ -80,7 +80,7 @@ pub(super) fn prepare(
     asked.iter().map(one).collect()
 }
 
-/// The result for one resource; both APIs use the same fields.
+/// The result for one resource in an AlterConfigs or IncrementalAlterConfigs response.
 pub(super) struct Outcome {
     pub error_code: i16,
     pub error_message: Option<String>,
@@ -88,7 +88,8 @@ pub(super) struct Outcome {
     pub resource_name: String,
 }
 
-/// The requested configuration changes for which [`prepare`] has no result, and which the controller must therefore handle.
+/// Returns the requested configuration changes that [`prepare`] did not already complete or reject on this node, and that must therefore
+/// go to the controller.
 pub(super) fn left<'a>(
     asked: &'a [ResourceChange],
     prepared: &[Option<Result<(), ApiError>>],
@@ -96,7 +97,8 @@ pub(super) fn left<'a>(
     asked.iter().zip(prepared).filter(|(_, result)| result.is_none()).map(|(asked, _)| asked).collect()
 }
 
-/// Merges the local results with those that the controller `decided`.
+/// Builds the result of each resource's configuration change: from this node's result in `prepared` if there is one, and otherwise from
+/// the controller's in `decided`.
 pub(super) fn outcomes(
     asked: Vec<ResourceChange>,
     prepared: Vec<Option<Result<(), ApiError>>>,
@@ -117,7 +119,7 @@ pub(super) fn outcomes(
     })
 }
 
-/// Validates one resource's change. Returns true if it must go to the controller.
+/// Validates the configuration changes for one resource. Returns true if they must be forwarded to the controller.
 fn examine(
     request: &ControllerRequest<'_>,
     style: AlterKind,
@@ -150,7 +152,8 @@ fn examine(
             check_broker(request, style, mode, asked).map(|()| true)
         }
         ResourceType::BROKER_LOGGER if style == AlterKind::Incremental => {
-            // The controller never sees this change, so authorize it here. On a controller listener Kafka requires CLUSTER_ACTION.
+            // Authorize a logger change here, because it is not forwarded to the controller. On a controller listener Kafka requires
+            // CLUSTER_ACTION.
             let operation =
                 if mode.direct { AclOperation::ClusterAction } else { AclOperation::AlterConfigs };
             check_config(request.peer, operation, asked.kind, &asked.name)?;
@@ -180,8 +183,8 @@ fn check_broker(
     let held = |resource: &ConfigResource, of_one| {
         let mut entries =
             image.configs.of(resource).map_or_else(Configs::new, |it| dynamic_entries(it, of_one));
-        // Exclude read-only settings from the validation: Headwater stores some as cluster defaults at the first start, but they are not
-        // dynamic in Kafka.
+        // Do not validate stored read-only settings. Kafka does not allow them as dynamic settings, but Headwater stores some as cluster
+        // defaults at the first start.
         entries.retain(|name, _| !is_read_only(name));
         entries
     };
@@ -197,8 +200,8 @@ fn check_broker(
     // A request sent directly to the controller may only shorten `cordoned.log.dirs`; the controller checks that.
     let mut keys = asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
     keys.try_for_each(|key| operate(&mut entries, key))?;
-    // Exempt valid cluster-wide values from the read-only check. Unlike in Kafka, the defaults stored at the first start can be changed
-    // as the cluster grows.
+    // Exempt the cluster-wide defaults that are stored at the first start from the read-only check, if their values are valid. Unlike in
+    // Kafka, these settings can be changed as the cluster grows.
     if !of_one {
         let valid = dynamic_entries(&entries, false);
         entries.retain(|name, _| !(is_read_only(name) && valid.contains_key(name)));

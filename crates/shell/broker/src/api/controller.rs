@@ -26,7 +26,8 @@ impl ControllerRequest<'_> {
         ControllerChannel { server: Arc::clone(self.server), scope: self.peer.scope }
     }
 
-    /// Subjects an operation to the client's controller mutation quota. From version `refused_from` on, the quota can reject it.
+    /// Wraps a controller operation so that it counts toward the client's controller mutation quota. Exceeding the quota causes a
+    /// rejection only if the request version is at least `refused_from`.
     pub(super) fn of_client<O>(&self, operation: O, refused_from: i16) -> OfClient<O> {
         let client = MutatingClient {
             user: self.peer.principal.name.to_string(),

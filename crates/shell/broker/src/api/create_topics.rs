@@ -54,8 +54,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Removes every topic that the client is not authorized to create, and returns the results for them. The controller rejects
-/// the name of the metadata log for all clients.
+/// Removes the topics that the client is not authorized to create from the request, and returns their error results. `__cluster_metadata`
+/// is left in, because the controller rejects it for all clients.
 fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut CreateTopicsRequest,

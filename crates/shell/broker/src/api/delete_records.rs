@@ -155,8 +155,8 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
         moved = elsewhere;
         let (disk, of_job, partitions) = (Arc::clone(&directory.disk), Arc::clone(&directory), here.clone());
         let write = move || {
-            // First let an abandoned directory swap roll back: a crash during the swap would promote the future replica, which has the
-            // old log start offset.
+            // First wait for any abandoned switch to a future replica to roll back. A crash during that switch would promote the future
+            // replica, which has the old log start offset.
             partitions.iter().for_each(|it| drop(it.reshaping()));
             of_job.checkpoints.write_starts(&*disk, partitions)
         };

@@ -47,7 +47,7 @@ fn take_denied(
     if request.peer.allows_everything() {
         return Vec::new();
     }
-    // DELETE on the cluster covers all topics but the protected ones.
+    // DELETE on the cluster authorizes deleting any topic except those in `headwater.acl.protected.topics`.
     let has_cluster_acl = request.allows_silently(AclOperation::Delete, Resource::Cluster);
     let image = request.server.image();
     let may = |operation, name: &str| {

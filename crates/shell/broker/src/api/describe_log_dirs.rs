@@ -162,7 +162,8 @@ fn describe(
     }
 }
 
-/// Builds the entry for one replica. The current replica has no lag, because it has all committed records.
+/// Builds the DescribeLogDirs entry for one replica. Only a future replica can have offset lag, because the current one has all committed
+/// records.
 fn described(
     partition: &Partition,
     partition_size: i64,

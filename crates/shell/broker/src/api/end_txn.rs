@@ -24,7 +24,8 @@ pub const ROW: Row = Row { key: ApiKey::EndTxn, decides: ApiHandler::Broker(hand
 
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 2;
-/// The first request version of transaction protocol v2, and its `transaction.version` level.
+/// The first EndTxn request version that uses transaction protocol v2, and the `transaction.version` level that is assumed for such
+/// requests.
 const EPOCH_PER_TRANSACTION: (i16, i16) = (5, 2);
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -37,7 +38,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.transactional_id.is_empty() {
         return Ok(request.answerer.now(&response(Err(ErrorCode::InvalidRequest))));
     }
-    // While commits are paused, return CONCURRENT_TRANSACTIONS, which clients retry.
+    // While transaction commits are paused on this broker, return CONCURRENT_TRANSACTIONS, which clients retry.
     if message.committed && request.broker.commit_pause.is_active(request.broker.runtime.now()) {
         return Ok(request.answerer.now(&response(Err(ErrorCode::ConcurrentTransactions))));
     }

@@ -21,8 +21,8 @@ use crate::shared_server::SharedServer;
 /// How long a response waits for the change to become visible on this broker, which the client is likely to query next.
 const EFFECT_WAIT: Duration = Duration::from_secs(1);
 
-/// Forwards a request to the active controller. `unreached` is the local handler's deferred reply, whose work has not started. It is used
-/// instead if the request is rejected locally, the active controller is on this node, or no controller responds in time.
+/// Forwards a request to the active controller. `unreached` is the fallback: the local handler's reply, which has not been computed yet.
+/// The fallback is used if the request is rejected locally, the active controller is on this node, or no controller responds in time.
 pub(super) fn forward(
     server: &Arc<SharedServer>,
     peer: &Peer,

@@ -10,7 +10,8 @@ use headwater_storage::partition::Partition;
 
 use crate::broker::Broker;
 
-/// The sections of the report. `named` are the partitions whose log end offsets were requested.
+/// Builds the broker's report of damaged and truncated logs, with one DescribeLogDirs result for each section. `named` are the partitions
+/// whose log end offsets were requested.
 pub(super) fn sections(broker: &Broker, named: &[Arc<Partition>]) -> Vec<DescribeLogDirsResult> {
     let mut damaged = Vec::new();
     let mut truncated = Vec::new();

@@ -255,7 +255,8 @@ fn find(
         (MAX_TIMESTAMP, 7.., Some(Tiered::Searched(found))) | (0.., _, Some(Tiered::Searched(found))) => {
             visible_one(found?)
         }
-        // Refuse a search that did not include the remote log, because its result would make a consumer skip.
+        // Fail a timestamp lookup if older records are in remote storage and were not searched. A result from the local log alone could
+        // make a consumer skip records.
         (MAX_TIMESTAMP, 7.., _) | (0.., ..) if offsets.local_start > offsets.log_start => {
             Err(ErrorCode::KafkaStorageError)
         }

@@ -49,8 +49,8 @@ impl RecordPayload {
     }
 }
 
-/// Copies a small log range while the response's copy budget lasts; other ranges stay file ranges. With `cached`, returns `None` if the
-/// range would need a disk read.
+/// Prepares a slice of the log for a response. A small slice is copied into memory if it fits the remaining byte budget `left`; any other
+/// is sent from the file. If `cached` is set, returns `None` unless the slice is in the page cache.
 pub(super) fn carry(
     slice: &LogSlice,
     left: &mut u64,

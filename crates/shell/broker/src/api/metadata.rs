@@ -299,7 +299,8 @@ fn is_reachable(id: NodeId, image: &Image, listener: &str) -> bool {
     image.cluster.broker(id).is_some_and(|broker| !broker.fenced && broker.listeners.contains_key(listener))
 }
 
-/// Whether a client of this listener can reach the leader.
+/// Returns the partition's error code for a Metadata response: LEADER_NOT_AVAILABLE if it has no unfenced leader, LISTENER_NOT_FOUND if
+/// the leader lacks the client's listener, and otherwise NONE.
 pub(super) fn leader_error(partition: &Partition, image: &Image, listener: &str) -> ErrorCode {
     let leader = image.cluster.broker(partition.leader).filter(|broker| !broker.fenced);
     match leader {

@@ -143,7 +143,7 @@ impl Server {
 /// A request handler: decodes the body and returns the response or a future of it.
 type Handle<B> = fn(&Request<'_, B>, &mut [u8]) -> Result<Reply, Close>;
 
-/// The role that handles an API, and the handler.
+/// An API's handler function, tagged with the process role (broker or controller) that runs it.
 #[derive(Clone, Copy)]
 pub enum ApiHandler {
     /// The broker handles the API with its partitions, groups and sessions. A controller listener does not serve it.
@@ -339,11 +339,12 @@ pub struct Request<'a, B = &'a Arc<Broker>> {
     pub answerer: ResponseEncoder,
 }
 
-/// A substitute for the broker in requests whose handlers also run on a controller listener.
+/// A marker type for a request whose handler has no access to broker state, so that it can also run on a controller listener.
 #[derive(Clone, Copy, Debug)]
 pub struct NoBroker;
 
-/// A request whose handler needs no partitions, groups or sessions, which a controller listener lacks.
+/// A request that can be served on a controller listener, because its handler needs no broker state such as partitions, groups or
+/// sessions.
 pub type ControllerRequest<'a> = Request<'a, NoBroker>;
 
 impl<B> Request<'_, B> {

@@ -21,7 +21,7 @@ use super::{ApiHandler, Close, Reply, Request, Row};
 
 pub const ROW: Row = Row { key: ApiKey::OffsetCommit, decides: ApiHandler::Broker(handle) };
 
-/// The first version whose topics come as ids.
+/// The first OffsetCommit version that identifies topics by id instead of by name.
 const TOPIC_IDS_FROM: i16 = 10;
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

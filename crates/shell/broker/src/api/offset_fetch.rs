@@ -25,9 +25,9 @@ pub const ROW: Row = Row { key: ApiKey::OffsetFetch, decides: ApiHandler::Broker
 
 /// The first version with an error for the group as a whole.
 const GROUP_ERROR_FROM: i16 = 2;
-/// The first version with many groups.
+/// The first OffsetFetch version that can query several groups in one request.
 const GROUPS_FROM: i16 = 8;
-/// The first version whose topics come as ids.
+/// The first OffsetFetch version that identifies topics by id instead of by name.
 const TOPIC_IDS_FROM: i16 = 10;
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -48,7 +48,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// The one group of a request before version 8.
+/// Converts an OffsetFetch request before version 8, which names a single group, to the per-group entry of later versions.
 fn only_group(message: OffsetFetchRequest) -> OffsetFetchRequestGroup {
     let topics = message.topics.map(|topics| {
         let topic = |topic: headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic| {

@@ -1,4 +1,4 @@
-//! Appends that have to wait first: for schema validation, or for the coordinator of their transaction.
+//! Preserves the order of appends that must first wait for schema validation or for the transaction coordinator.
 //!
 //! A request handler must not block, and a producer's batches must be appended in arrival order. So a delayed append runs as a separate
 //! task, and later appends from the same connection to the same partition wait for it.

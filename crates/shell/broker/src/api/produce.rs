@@ -40,7 +40,8 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::Produce, decides: ApiHandler::Broker(handle) };
 
-/// A request with more partitions than this yields to smaller requests.
+/// A Produce request with more partitions than this is a bulk request. So that it does not delay smaller requests, its appends are queued
+/// if they must open files first, and its queued appends share one I/O thread.
 const MANY: usize = 16;
 
 /// The client id whose requests may write to internal topics.

@@ -19,7 +19,7 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::StreamsGroupDescribe, decides: ApiHandler::Broker(handle) };
 
-/// The status of a topology description that was requested and does not exist.
+/// The status code in the response when the client requested the group's topology description, but none is stored.
 const NOT_STORED: i8 = 1;
 const HIDDEN_TOPIC: &str = "The described group uses topics that the client is not authorized to describe.";
 

@@ -40,8 +40,8 @@ const CREATE_TIMEOUT_MS: u16 = 5_000;
 /// The maximum number of failed internal topic creations that a heartbeat's status message lists.
 const FAILURES_IN_STATUS: usize = 3;
 
-/// Whether streams groups are served (`KafkaApis.isStreamsGroupProtocolEnabled`). If not, the remedy is logged: Kafka's response
-/// has no message, and clients have their own.
+/// Whether streams groups are enabled (`KafkaApis.isStreamsGroupProtocolEnabled`). If not, logs how to enable them, because Kafka's error
+/// response has no message and clients show their own text.
 pub(super) fn is_enabled(broker: &Broker) -> bool {
     static LINES: LineLimit = LineLimit::new();
     let remedy = if !broker.config.groups().serves_streams_protocol {

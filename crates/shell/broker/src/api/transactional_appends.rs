@@ -22,7 +22,7 @@ const ABORTABLE_FROM: i16 = 11;
 /// `add.partitions.to.txn.retry.backoff.ms`, which is the longest back-off.
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
 
-/// A batch whose transaction is not open in the partition's log yet.
+/// A produced batch whose transaction must be verified with the coordinator, because it is not open in the partition's log yet.
 pub(super) struct VerifiedAppend {
     operation: VerificationRequest,
     verification: Verification,
@@ -50,7 +50,7 @@ impl VerifiedAppend {
         Some(Self { operation, verification, version })
     }
 
-    /// Has the coordinator add the partition to the transaction, or asks whether it belongs to it.
+    /// Asks the transaction coordinator to add the partition to the producer's transaction, or to verify that it has already been added.
     pub(super) async fn ask(self, broker: &Broker) -> Result<Verification, ErrorCode> {
         if self.operation.transactional_id.is_empty() {
             return Err(ErrorCode::InvalidRequest);
@@ -71,12 +71,13 @@ pub(super) struct VerificationRequest {
     pub(super) transactional_id: String,
     pub(super) producer: ProducerIdAndEpoch,
     pub(super) partition: TopicPartition,
-    /// Whether to add the partition instead of only verifying it.
+    /// Whether to add the partition to the producer's transaction, instead of only verifying that it was already added.
     pub(super) adds: bool,
 }
 
 impl VerificationRequest {
-    /// Returns the coordinator's result as an error code for producers; NETWORK_EXCEPTION if a remote coordinator did not respond.
+    /// Asks the transaction coordinator to add the partition to the transaction, or to verify that it was added. Returns the error code
+    /// for the producer, which is NETWORK_EXCEPTION if a remote coordinator did not respond.
     pub(super) async fn ask(self, broker: &Broker) -> ErrorCode {
         let values = broker.config.current().transactions();
         if !self.adds && !values.verifies {

@@ -32,7 +32,7 @@ pub const ROW: Row = Row { key: ApiKey::TxnOffsetCommit, decides: ApiHandler::Br
 const LOADING_FROM: i16 = 2;
 /// The first version whose clients know TRANSACTION_ABORTABLE.
 const ABORTABLE_FROM: i16 = 4;
-/// The first version that adds the offsets to the transaction.
+/// The first TxnOffsetCommit version that implicitly adds the group's offsets to the transaction, without an AddOffsetsToTxn request.
 const ADDS_FROM: i16 = 5;
 /// The first version that has topic ids instead of names.
 const TOPIC_IDS_FROM: i16 = 6;

@@ -48,7 +48,7 @@ impl ClientMeter {
         self.state().limit = limit;
     }
 
-    /// The most bytes for one response, so that the client is not throttled for much longer than one quota window.
+    /// The maximum size of one response in bytes, chosen so that the client is not throttled for much longer than one quota window.
     #[must_use]
     pub fn at_a_time(&self) -> f64 {
         self.state().limit * self.windows.length.as_secs_f64()

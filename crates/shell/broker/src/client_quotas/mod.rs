@@ -133,7 +133,7 @@ impl ClientQuotas {
         self.meters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The meter of all connections that share a quota.
+    /// Gets or creates the usage meter that is shared by all connections with the same client quota.
     fn meter(&self, kind: QuotaKind, limit: Limit) -> Arc<ClientMeter> {
         let mut meters = self.meters();
         let now = self.runtime.now();

@@ -93,7 +93,7 @@ impl Login {
         self.groups
     }
 
-    /// The largest accepted frame.
+    /// The maximum size of a request frame during SASL authentication.
     #[must_use]
     pub fn max_bytes(&self) -> i32 {
         self.logins.max_receive_bytes.min(MAX_LOGIN_BYTES)
@@ -105,7 +105,7 @@ impl Login {
         matches!(self.state, State::Exchange { is_bare: true, .. })
     }
 
-    /// The reason that authentication will fail, if known before the last message.
+    /// The reason why authentication will fail, if it is already known before the SASL exchange finishes.
     #[must_use]
     pub fn refusal(&self) -> Option<&Refusal> {
         if let State::Exchange { exchange, .. } = &self.state { exchange.refusal() } else { None }

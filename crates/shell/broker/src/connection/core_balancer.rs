@@ -36,7 +36,7 @@ struct Core {
 struct Ongoing {
     migration: Migration,
     until: Tick,
-    /// The number of the core's connections that have checked whether this migration moves them.
+    /// The number of connections on the CPU core that have already checked whether they must move to another core.
     seen: usize,
 }
 
@@ -63,7 +63,7 @@ impl CoreBalancer {
         Arc::new(Self { cores: (0..cores.max(1)).map(|_| Core::default()).collect() })
     }
 
-    /// The core for a connection that was just accepted.
+    /// Chooses the CPU core that will first serve a newly accepted connection.
     #[must_use]
     pub fn first(self: &Arc<Self>, now: Tick) -> CoreSlot {
         self.on(core_balancing::first_core(&self.busy(now)))
@@ -105,7 +105,7 @@ impl CoreBalancer {
 pub struct CoreSlot {
     balancer: Arc<CoreBalancer>,
     core: usize,
-    /// The sequence number of the core's last migration that this connection has checked.
+    /// The sequence number of the last request to move connections off this core that this connection has checked.
     seen: u64,
 }
 

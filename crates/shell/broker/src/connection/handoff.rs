@@ -18,12 +18,12 @@ pub struct ConnectionHandoff {
     pub(super) unread: Vec<u8>,
     /// Whether a complete request has been received.
     pub(super) has_request: bool,
-    /// The TLS configuration. A TLS connection stays on its first core.
+    /// The TLS configuration, if the listener uses TLS. A TLS connection is never moved to another core.
     pub(super) tls: Option<Arc<Tls>>,
 }
 
 impl ConnectionHandoff {
-    /// A connection that was just accepted.
+    /// Wraps a newly accepted connection for handoff to the core that will serve it.
     #[must_use]
     pub fn accepted(incoming: Incoming, peer: Peer, slot: CoreSlot) -> Self {
         Self { incoming, peer, slot, unread: Vec::new(), has_request: false, tls: None }

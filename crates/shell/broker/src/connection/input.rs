@@ -12,12 +12,13 @@ use std::cell::RefCell;
 /// memory.
 pub const SCRATCH_BYTES: usize = 64 * 1024;
 
-/// How many bytes of the next request are read into the scratch buffer after a large request, so that the rest can go directly into a
-/// dedicated buffer.
+/// The maximum size of the first socket read after a large request. It is small so that, if the next request is large too, most of it is
+/// read directly into its own buffer instead of the scratch buffer.
 pub const BEGINNING_BYTES: usize = 512;
 
-/// Whether a frame of `len` bytes gets a dedicated buffer: it fills the scratch buffer, or the previous frame was as large and arrived
-/// completely. `arrived` includes the length prefix.
+/// Whether to allocate a dedicated buffer for a request frame of `len` bytes. That is done once the received bytes (`arrived`, including
+/// the length prefix) fill the shared read buffer, or at once for a large frame if the previous one was at least as large and arrived
+/// completely.
 #[must_use]
 pub fn is_real(len: usize, arrived: usize, last_large: usize) -> bool {
     arrived == SCRATCH_BYTES || (arrived >= 4 && len + 4 > SCRATCH_BYTES && len <= last_large)
@@ -69,7 +70,7 @@ pub struct BadLength {
     pub allowed: i32,
 }
 
-/// The state of the first frame in a buffer.
+/// How much of the first request frame in a connection's buffer has arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Head {
     /// The length prefix is incomplete.

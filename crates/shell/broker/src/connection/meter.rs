@@ -23,7 +23,7 @@ pub(super) struct Meter {
 }
 
 impl Meter {
-    /// The meter of a connection that is served on the core of the calling task.
+    /// Creates a connection's request metrics recorder. It must be called on the core that serves the connection.
     pub(super) fn new(server: &SharedServer, peer: &Peer) -> Self {
         Self {
             core: Arc::clone(server.metrics.core(server.runtime.current_core())),
@@ -69,7 +69,8 @@ impl Meter {
         self.core.requests.finished(key, timings, sent);
     }
 
-    /// Completes the requests whose responses end within the first `written` bytes of the output stream.
+    /// Records the metrics of each request whose response has been fully sent. `written` is the total number of bytes written to the
+    /// connection.
     pub(super) fn sent(&mut self, written: u64, now: Tick) {
         while let Some((_, key, timings)) = self.sending.pop_front_if(|(end, ..)| *end <= written) {
             self.core.requests.finished(key, &timings, now);

@@ -108,7 +108,8 @@ pub struct Connection {
     output: Output,
     /// The time of the last read or write. Updated only after the first complete request.
     active: Arc<AtomicU64>,
-    /// Whether a complete request has arrived. Until then bytes do not reset the idle timer, which acts as a deadline.
+    /// Whether the connection has received a complete request. Until it has, incoming bytes do not reset the idle timer, so the idle
+    /// timeout is a deadline for the first request.
     has_request: bool,
     /// The core that runs the connection. While `next_slot` names a core to migrate to, no new requests start.
     slot: CoreSlot,
@@ -174,7 +175,7 @@ impl Connection {
         self.responses.keys().for_each(|key| self.meter.abandoned(key));
     }
 
-    /// Detaches the connection from its core, after [`Ended::Moving`].
+    /// Detaches the connection from its current CPU core so that another core can serve it. Called after [`Ended::Moving`].
     ///
     /// # Errors
     /// Socket errors.
@@ -396,7 +397,7 @@ impl Connection {
         Ok(())
     }
 
-    /// The largest accepted frame.
+    /// Returns the maximum request size that this connection accepts, which can be lower during SASL authentication.
     fn max_bytes(&self) -> i32 {
         let most = self.shared.limits.request_max_bytes;
         self.login.as_ref().map_or(most, |(login, _)| login.max_bytes().min(most))

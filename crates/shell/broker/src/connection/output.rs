@@ -54,7 +54,7 @@ impl Output {
         }
     }
 
-    /// The next thing to write: the unwritten rest of the first piece, and whether a file range follows it.
+    /// Returns the next bytes or file range to write to the socket, and whether a file range is queued right after it.
     #[must_use]
     pub fn front(&self) -> Option<(NextWrite<'_>, bool)> {
         let more = matches!(self.pieces.get(1), Some(Piece::File { .. }));

@@ -48,7 +48,8 @@ impl OpenConnection {
 struct Counts {
     per_address: BTreeMap<IpAddr, usize>,
     per_listener: BTreeMap<Arc<str>, usize>,
-    /// The connections of all listeners except the inter-broker listener, in arrival order.
+    /// The connections that may be closed to make room when `max.connections` is exceeded, in arrival order: those of all listeners
+    /// except the inter-broker listener.
     displaceable: BTreeMap<u64, Arc<OpenConnection>>,
     next: u64,
     rate: Rate,
@@ -59,7 +60,7 @@ struct Counts {
     held: usize,
 }
 
-/// The number of tracked addresses from which idle ones are removed.
+/// The number of tracked client IP addresses at which idle ones start to be evicted.
 const SWEEP_FROM: usize = 10_000;
 /// The most throttled connections that are held open at once; further ones are closed immediately.
 const MAX_HELD: usize = 1_000;
@@ -191,7 +192,8 @@ impl ConnectionQuotas {
         Ok(Admission { quotas: Arc::clone(self), connection, number, listener, address })
     }
 
-    /// Counts a connection toward its address's rate quota. A rejected one counts neither there nor for the listener.
+    /// Checks a new connection against the connection rate quota of its IP address. A rejected connection counts toward neither that rate
+    /// nor the listener's.
     fn check_rate(
         self: &Arc<Self>,
         server: &SharedServer,
@@ -301,7 +303,7 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// Logs that the peer was rejected after admission.
+    /// Logs that a connection was rejected for the reason `why` after it had passed the connection quotas.
     pub fn refused(&self, now: Tick, peer: SocketAddr, why: &str) {
         self.quotas.refused(now, peer, &self.listener, why);
     }

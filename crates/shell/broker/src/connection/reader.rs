@@ -1,4 +1,5 @@
-//! Reading requests from the transport: whole frames out of a core's scratch buffer, large ones into a buffer of their own.
+//! Reads request frames from a connection. Small frames are read into a buffer shared by all connections on the same core; each large
+//! frame gets its own buffer.
 //!
 //! The [`input`](super::input) module decides whether a request is read into the core's shared buffer or into a dedicated one.
 
@@ -14,7 +15,7 @@ use super::input::{self, BadLength, Head};
 /// A pending memory reservation for a request.
 type Reserving = Pin<Box<dyn Future<Output = Reservation>>>;
 
-/// A frame too large for the scratch buffer.
+/// The progress of reading a request that is too large for the reusable read buffer and needs its own allocation.
 enum LargeFrameState {
     /// The frame waits for its memory reservation.
     Reserving { len: usize, reserving: Reserving },
@@ -34,7 +35,7 @@ pub(super) enum Read<T> {
     Closed,
 }
 
-/// The next frame in the unhandled bytes.
+/// How much of the next request frame a connection has received.
 pub(super) enum NextFrame {
     /// A complete request frame of this length is available.
     Whole(usize),
@@ -63,7 +64,8 @@ pub(super) struct RequestReader {
 }
 
 impl RequestReader {
-    /// Resumes with the bytes that another core has read.
+    /// Creates a connection's request reader. `unread` holds any bytes that were read from the socket, but not yet handled, before the
+    /// connection moved to this core.
     pub(super) fn new(unread: Vec<u8>) -> Self {
         Self { unread, ..Self::default() }
     }
@@ -83,9 +85,11 @@ impl RequestReader {
         matches!(input::head(&self.unread, max_bytes), Ok(Head::Whole(_)))
     }
 
-    /// Copies the unhandled bytes into `scratch`. Returns their length and how much of `scratch` may be filled.
+    /// Copies the bytes left over from the previous socket read to the start of the read buffer `scratch`. Returns their length, and how
+    /// much of the buffer may be filled.
     pub(super) fn restore(&self, scratch: &mut [u8]) -> (usize, usize) {
-        // After a large frame, read only the beginning of the next here; the rest goes directly into its dedicated buffer.
+        // After a large request frame, expect another one: read only its beginning into `scratch`, so that the rest can be read directly
+        // into a dedicated buffer.
         let only_beginning = self.last_large > 0 && self.unread.is_empty();
         let room = if only_beginning { input::BEGINNING_BYTES } else { scratch.len() };
         scratch[..self.unread.len()].copy_from_slice(&self.unread);

@@ -33,7 +33,7 @@ pub(super) enum Pending {
 #[derive(Default)]
 pub(super) struct ResponseQueue {
     slots: VecDeque<Slot>,
-    /// The timer that delays the first response.
+    /// The timer that delays sending the response at the front of the queue.
     delay: Option<Pin<Box<Sleep>>>,
     /// The timer and end time of the client's throttling.
     mute: Option<(Pin<Box<Sleep>>, Tick)>,
@@ -79,7 +79,8 @@ impl ResponseQueue {
         self.mute.take_if(|(sleep, _)| sleep.as_mut().poll(cx).is_ready());
     }
 
-    /// Whether the in-flight requests wait at most for the disk. A Fetch or JoinGroup may take minutes.
+    /// Whether all pending responses on the connection will be sent soon: each is either ready and not delayed, or belongs to a Produce
+    /// request. Other requests, such as Fetch or JoinGroup, may take minutes.
     pub(super) fn is_soon_done(&self) -> bool {
         self.slots.iter().all(|slot| match &slot.answer {
             Pending::Ready(response) => response.delay.is_zero(),

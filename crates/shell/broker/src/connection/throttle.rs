@@ -65,7 +65,7 @@ impl Metered {
         Self { limits, busy, wait_until: now + wait }
     }
 
-    /// The end of the produce throttling, which applies even before the response is sent.
+    /// The time until which the produce quota throttles this connection. The throttling starts even before the response is sent.
     pub(super) fn wait_until(&self) -> Tick {
         self.wait_until
     }
@@ -78,7 +78,8 @@ impl Metered {
         done
     }
 
-    /// Charges a completed request and sets `throttle_time_ms` in its response. Returns the end of the throttling.
+    /// Counts a completed request against the client's quotas and sets `throttle_time_ms` in its response. Returns the time at which
+    /// throttling ends.
     pub(super) fn answered(self, key: ApiKey, response: &mut Response, now: Tick) -> Tick {
         // Start from the throttle time that the controller mutation quota has already set in the response.
         let told = response.throttle_time();

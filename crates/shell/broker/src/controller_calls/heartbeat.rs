@@ -46,15 +46,16 @@ pub(crate) async fn heartbeat(
     }
 }
 
-/// Sends heartbeats for as long as the node runs: after each interval, and at once to a new active controller or when one is awaited.
+/// Sends broker heartbeats periodically for as long as the node runs. One is also sent immediately after a new active controller is
+/// elected, and after a metadata update while this broker is fenced or another broker is in controlled shutdown.
 pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
     let (mut statuses, mut images) = (broker.quorum.statuses(), broker.quorum.images());
     let (mut told_epoch, mut told_offset) = (statuses.get().epoch, Offset::NONE);
     let short_interval =
         silent_brokers::heartbeat_interval(broker.config.file()).map_or(interval, |it| it.min(interval));
     loop {
-        // The broker on the active controller's node keeps the normal heartbeat interval, because the short failover timeout does not
-        // apply to it.
+        // Use the normal heartbeat interval if this node is the active controller. Only brokers on other nodes need the short one, to
+        // avoid being fenced after the failover timeout.
         let interval = if statuses.get().is_active { interval } else { short_interval };
         let elected = statuses.wait_for(|status| status.leader_id.is_some() && status.epoch != told_epoch);
         let awaited = images
@@ -70,8 +71,8 @@ pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
     }
 }
 
-/// Whether the controller awaits a heartbeat: this broker is fenced, or another broker's controlled shutdown waits until all brokers
-/// have seen it.
+/// Whether the controller is waiting for a heartbeat from this broker: either to unfence it, or to confirm that it has seen another
+/// broker's controlled shutdown.
 fn is_awaited(image: &Image, own: NodeId) -> bool {
     image
         .cluster

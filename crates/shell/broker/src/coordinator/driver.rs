@@ -33,12 +33,14 @@ use super::{
 
 /// The retry delay after the records from an expired state machine timer could not be appended.
 const RETRY_MS: i64 = 1_000;
-/// The retry delay after the records of a side effect's follow-up operation could not be appended.
+/// The delay before the coordinator retries a failed append of the records that follow a side effect, such as completing a transaction
+/// after its markers are written.
 const OUTCOME_RETRY: Duration = Duration::from_millis(100);
 /// How often a coordinator that failed to load checks whether its partition is still damaged.
 const DAMAGE_POLL: Duration = Duration::from_secs(1);
 
-/// A batch of independent records ends at this size: a quarter of the default of `max.message.bytes`.
+/// The batch size at which a coordinator splits records that need not be written atomically. It is a quarter of the default
+/// `max.message.bytes`.
 const BATCH_BYTES: usize = 256 * 1024;
 
 /// The dependencies of a coordinator task.
@@ -79,7 +81,8 @@ struct Driver<S: CoordinatorService> {
     lines: LineLimit,
 }
 
-/// Loads the partition. If damage prevents that, it tries again after an operator has accepted the loss.
+/// Loads the coordinator's state from its partition. If log corruption prevents that, tries again after an operator has accepted the data
+/// loss.
 async fn load<S: CoordinatorService>(
     runtime: &Runtime,
     start: &Start<S>,
@@ -160,7 +163,8 @@ impl<S: CoordinatorService> Driver<S> {
         work(&mut self.machine, &context)
     }
 
-    /// Serves until the queue closes, or returns the error with which the leadership ended.
+    /// Handles the coordinator's queued requests and timers until the queue closes. Returns an error if leadership of its partition ends
+    /// first.
     async fn serve(&mut self, mut messages: mpsc::Receiver<Message<S::Machine>>) -> Result<(), ErrorCode> {
         loop {
             if let Some(changed) = self.start.status.take_changed_topics() {
@@ -299,7 +303,7 @@ impl<S: CoordinatorService> Driver<S> {
     }
 
     /// Runs a coordinator operation, appends its records to the log and applies them to the state. Its responses and side effects wait
-    /// until the records of `key` (all keys if `None`) are committed.
+    /// until the records for `key`, such as a group id, are committed. With `None`, they wait for all records.
     async fn decide(
         &mut self,
         key: Option<&str>,
@@ -420,8 +424,8 @@ async fn any<T>(futures: &mut Vec<LocalBoxFuture<'static, T>>, count: usize) -> 
 /// The bytes of a batch, and the records in it.
 type Batch<'r, M> = (Vec<u8>, &'r [<M as Machine>::Record]);
 
-/// Encodes coordinator records into batches. A batch boundary is allowed only after one of the first `independent` records, so the
-/// remaining records are written atomically.
+/// Encodes coordinator records into batches. The first `independent` records may be split across batches. All remaining records go into
+/// one batch, so that they are written atomically.
 fn encode<M: Machine>(
     records: &[M::Record],
     independent: usize,

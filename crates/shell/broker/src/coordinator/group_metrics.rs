@@ -44,7 +44,7 @@ impl GroupMetrics {
         *lock(&self.events).entry((protocol, event.kind.name(), event.limit())).or_default() += 1;
     }
 
-    /// All events so far.
+    /// Returns the cumulative counts of group coordinator events.
     #[must_use]
     pub fn events(&self) -> EventCounts {
         lock(&self.events).clone()

@@ -87,7 +87,7 @@ impl GroupService {
         let (group, generation, kind, why) =
             (&*event.group, event.generation, event.kind.name(), &event.reason);
         let eviction = event.eviction.as_deref();
-        // These fields exist only for an eviction; otherwise they are `None` and are omitted from the log line.
+        // `limit` and `silent_ms` are set only when a member is evicted; otherwise they are omitted from the log line.
         let limit = eviction.map(|out| out.limit.name());
         let silent_ms = eviction.and_then(|out| out.silent_ms);
         match lines.admit(now) {

@@ -89,7 +89,8 @@ pub(super) async fn load<R: Replay>(
     }
 }
 
-/// Applies the batches of a slice and returns the next offset, which is greater than `from`.
+/// Replays the batches in a slice of the log into the coordinator's state. Returns the state and the next offset to read, which is
+/// greater than `from`.
 ///
 /// A corrupt batch fails the coordinator load, because a partial replay would silently roll back committed offsets and drop members.
 fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Result<(R, Offset), LoadError> {

@@ -72,7 +72,7 @@ pub trait CoordinatorService: Send + Sync + 'static {
         Codec::None
     }
 
-    /// How much of a partition is read at once.
+    /// The number of bytes to read at a time when a coordinator loads its partition.
     fn load_buffer_bytes(&self) -> usize {
         5 * 1024 * 1024
     }
@@ -80,14 +80,14 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// All group ids or transactional ids in a partition's state machine.
     fn keys(machine: &Self::Machine) -> BTreeSet<Arc<str>>;
 
-    /// The group id or transactional id in a record key. Only coordinators whose records may need `relocation` after an upgrade implement
-    /// this.
+    /// Extracts the group id or transactional id from a record key. Implemented only by coordinators whose records may have to move to
+    /// another partition after an upgrade (see `relocation`).
     fn subject(_record_key: &[u8]) -> Option<Subject> {
         None
     }
 
-    /// The record key of the final tombstone that deletes the coordinator entry `key`. That tombstone is needed even if the record never
-    /// existed, as for a group with only offsets.
+    /// Returns the record key of the last tombstone to write when deleting the coordinator's state for `key`, such as a group id. It is
+    /// needed even if no record with that key exists, as for a group that has only committed offsets.
     fn last_record_key(_key: &str) -> Option<Vec<u8>> {
         None
     }
@@ -117,8 +117,8 @@ pub trait CoordinatorService: Send + Sync + 'static {
 pub struct Subject {
     /// The group id or transactional id that the coordinator request refers to.
     pub key: String,
-    /// The rank of this record in the order in which all records of its group or transactional id must be deleted; `None` if it does not
-    /// depend on other records.
+    /// This record's position in the order in which the records of its group or transactional id must be tombstoned; `None` if it does
+    /// not depend on other records.
     pub part: Option<u8>,
 }
 

@@ -62,7 +62,8 @@ impl<T> Pending<T> {
         batch.waiting
     }
 
-    /// Holds `waits` until the batches of `key` (all batches if `None`) are committed. Returns it if none is pending.
+    /// Defers the item `waits` until the coordinator's uncommitted batches for `key` (all batches if `None`) are committed. If there are
+    /// no such batches, returns the item so that the caller can complete it now.
     pub(super) fn hold(&mut self, key: Option<&str>, waits: T) -> Option<T> {
         let behind = match key {
             Some(key) => self.last.get(key).copied().max(self.last_of_all),

@@ -2,7 +2,7 @@
 
 use headwater_java::string_hash;
 
-/// The partition of `count` that a key belongs to (`Utils.abs(key.hashCode()) % count`).
+/// Returns the coordinator partition for a key, in a topic with `count` partitions (`Utils.abs(key.hashCode()) % count`).
 pub(super) fn place(key: &str, count: i32) -> i32 {
     string_hash(key).checked_abs().unwrap_or(0) % count
 }
@@ -12,8 +12,8 @@ pub(super) fn former_place(key: &str, count: i32) -> i32 {
     (string_hash(key) & i32::MAX) % count
 }
 
-/// Maps between the coordinator partition in which earlier builds wrongly placed a key and its correct partition, in either direction.
-/// This works because the old and the correct hash add up to 2³¹.
+/// Earlier builds stored some keys in the wrong coordinator partition. Given the wrong partition, this returns the correct one, and vice
+/// versa. That works because the old hash and the correct hash add up to 2³¹.
 pub(super) fn partner(partition: i32, count: i32) -> i32 {
     ((i32::MAX - partition) % count + 1) % count
 }

@@ -11,7 +11,8 @@ use headwater_runtime::sync::lock;
 
 const MAX_GROUPS: usize = 512;
 const MAX_EVENTS_PER_GROUP: usize = 10;
-/// The longest group id that is remembered, and the length at which a reason is cut.
+/// The length limit in bytes for text in the rebalance log. Groups with a longer id are not recorded, and longer rebalance reasons are
+/// truncated.
 const MAX_TEXT_BYTES: usize = 400;
 
 type Events = VecDeque<(Tick, String)>;

@@ -230,7 +230,8 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         (counts, all)
     }
 
-    /// Starts and stops coordinators according to the metadata, which the replicas have already applied.
+    /// Starts a coordinator for each internal topic partition that this broker now leads, and stops those of past leader epochs. The
+    /// local replicas must already have applied `image`.
     pub(super) fn follow_metadata(&self, image: &Image, changed: &ChangedTopics) {
         self.image.set(image);
         let topic = self.table.topic(S::TOPIC);

@@ -107,7 +107,7 @@ pub(super) struct Shard<M: Machine> {
 }
 
 impl<M: Machine> Shard<M> {
-    /// Creates the handle for a leader epoch, and the receiver for the task.
+    /// Creates the handle of a coordinator shard for one leader epoch, and the channel on which the shard's task receives messages.
     pub(super) fn new(epoch: LeaderEpoch) -> (Self, mpsc::Receiver<Message<M>>) {
         let (queue, messages) = mpsc::channel(QUEUE);
         (Self { epoch, queue, status: Arc::default() }, messages)

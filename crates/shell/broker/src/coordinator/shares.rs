@@ -97,7 +97,8 @@ impl CoordinatorService for ShareService {
         self.config.groups().share_coordinator.load_buffer
     }
 
-    /// Returns no keys. They are needed only to relocate state from a wrong partition, and no release has misplaced share state.
+    /// Returns an empty set. This method is used only to move state that an earlier release wrote to the wrong coordinator partition,
+    /// which never happened to share state.
     fn keys(_: &Shard) -> BTreeSet<Arc<str>> {
         BTreeSet::new()
     }

@@ -208,7 +208,8 @@ fn acknowledged_operations_survive_a_kill() {
     });
 }
 
-/// A coordinator loads up to the log end offset without waiting for the commit, but its responses wait.
+/// After a kill, a coordinator loads its log up to the log end offset, including uncommitted records. It must not respond until they are
+/// committed.
 #[test]
 fn responses_wait_for_records_left_uncommitted_by_a_kill() {
     let mut loaded_before_the_commit = 0;

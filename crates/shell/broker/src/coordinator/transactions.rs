@@ -112,7 +112,7 @@ impl TransactionService {
         }
     }
 
-    /// Sets the source of producer ids. Aborting a timed-out transaction with an exhausted epoch waits for a new id.
+    /// Sets where the coordinator gets new producer ids. It needs one to abort a timed-out transaction whose producer epoch is exhausted.
     pub fn take_producer_ids_from(&self, source: ProducerIdSource) {
         assert!(self.producer_ids.set(source).is_ok(), "a node has one source of producer ids");
     }

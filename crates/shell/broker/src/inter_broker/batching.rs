@@ -93,7 +93,7 @@ impl<K: OperationKind> BatchSenders<K> {
         async move { outcome.await.unwrap_or(ErrorCode::NetworkException) }
     }
 
-    /// Starts the task for one broker. It ends when its queue is dropped.
+    /// Spawns the task that sends batched requests to the broker `to`, and returns its queue. The task ends when the queue is dropped.
     fn begin(&self, to: NodeId) -> mpsc::Sender<Waiting<K>> {
         let (sender, queue) = mpsc::channel(QUEUE);
         let (timeout, client_id) = (self.timeout, format!("broker-{}-{}", self.node_id, K::NAME));

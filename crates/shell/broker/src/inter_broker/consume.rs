@@ -34,8 +34,8 @@ fn check(code: ErrorCode) -> Result<(), ErrorCode> {
 }
 
 impl InternalConsumer<'_> {
-    /// The offsets of the committed records from `from` on. The range ends below `from` if the log was truncated. A new leader
-    /// returns OFFSET_NOT_AVAILABLE until its high watermark is current.
+    /// Returns the range of offsets up to the high watermark, starting at `from`, or at the log start offset if that is later. Its end is
+    /// below `from` if the log was truncated. Fails with OFFSET_NOT_AVAILABLE until a new leader's high watermark has caught up.
     pub(crate) async fn offsets_from(&self, from: Offset) -> Result<Range<Offset>, ErrorCode> {
         match &self.leader {
             Leader::Local(partition) => {
@@ -52,7 +52,8 @@ impl InternalConsumer<'_> {
         }
     }
 
-    /// Committed batches, from the one with offset `from` on. The last one may be incomplete.
+    /// Reads committed batches from the partition's leader, starting with the batch that contains offset `from`. The last batch may be
+    /// incomplete.
     pub(crate) async fn read(&self, from: Offset) -> Result<Vec<u8>, ErrorCode> {
         let broker = match &self.leader {
             Leader::Remote(broker) => broker.clone(),

@@ -16,7 +16,7 @@ pub(crate) struct AddedPartitions;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AddingProducer {
     pub(crate) producer: ProducerIdAndEpoch,
-    /// Whether to add the partition instead of only verifying it.
+    /// Whether to add the partition to the producer's transaction, instead of only verifying that it was already added.
     pub(crate) adds: bool,
 }
 

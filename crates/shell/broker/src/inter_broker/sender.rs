@@ -70,7 +70,7 @@ impl InterBrokerSender {
         response.ok().and_then(Result::ok).ok_or(ErrorCode::NetworkException)
     }
 
-    /// Starts the task for one broker. It ends when its queue is dropped.
+    /// Spawns the task that sends requests to one other broker, and returns its queue. The task ends when the queue is dropped.
     fn connect(&self) -> mpsc::Sender<Call> {
         let (sender, calls) = mpsc::channel(QUEUE);
         let config = LinkConfig {

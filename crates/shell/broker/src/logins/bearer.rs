@@ -1,4 +1,4 @@
-//! Checks the tokens of OAUTHBEARER at one listener, with keys that are kept up to date (`RefreshingHttpsJwks`).
+//! Validates OAUTHBEARER tokens for one listener, and keeps the signing keys (JWKS) refreshed, like Kafka's `RefreshingHttpsJwks`.
 //!
 //! Authentication never waits for the identity provider. A token with an unknown key is rejected and triggers an early key refresh.
 
@@ -16,7 +16,8 @@ use headwater_security::acl::{Groups, group};
 use headwater_security::bearer::{InvalidToken, check_signed, check_unsecured};
 use headwater_security::{Authenticated, quoted};
 
-/// The minimum time between key fetches, whatever tokens clients present. Also the polling interval for a file or a failed provider.
+/// The minimum interval between fetches of the OAuth signing keys (JWKS), so that clients' tokens cannot trigger more frequent ones. It
+/// is also the interval for rereading a key file and for retrying a failed identity provider.
 const PAUSE: Duration = Duration::from_secs(5);
 const RESERVED_USERS: &str = "headwater.oauth.reserved.users";
 
@@ -93,7 +94,7 @@ impl Validator {
         }))
     }
 
-    /// Fetches the initial keys and warns about checks that are disabled.
+    /// Fetches the JWKS keys for the first time, and warns about any token checks that are disabled.
     pub(super) async fn load(&self, runtime: &Runtime) -> Result<(), String> {
         let listener = &self.listener;
         let Validation::Signed { keys: endpoint, claims, .. } = &self.validation else {
@@ -124,7 +125,7 @@ impl Validator {
         Ok(())
     }
 
-    /// Refreshes the keys periodically. The previous keys stay in use while that fails.
+    /// Periodically reloads the JWKS keys that verify OAUTHBEARER tokens. If a reload fails, the previous keys stay in use.
     pub(super) async fn follow(self: Arc<Self>, runtime: Runtime) {
         let Validation::Signed { keys: endpoint, refresh_ms, .. } = &self.validation else { return };
         let (listener, mut failure) = (&self.listener, None);

@@ -50,7 +50,7 @@ impl DelegationTokens {
     }
 }
 
-/// Removes expired tokens periodically. Runs on every controller; on a standby the operation fails until the next interval.
+/// Periodically removes expired delegation tokens. It runs on every controller; on a standby controller each attempt just fails.
 pub(super) async fn remove_expired(runtime: Runtime, quorum: QuorumHandle, interval_ms: u64) {
     loop {
         runtime.sleep(Duration::from_millis(interval_ms)).await;

@@ -24,7 +24,7 @@ pub enum Migration {
     EveryOther(usize),
 }
 
-/// The migration that core `me` should start, given each core's recent load.
+/// Decides from each CPU core's recent load whether core `me` should move connections to another core.
 #[must_use]
 pub fn migration(me: usize, busy: &[Busy]) -> Option<Migration> {
     if busy.iter().sum::<Busy>() < LITTLE {
@@ -34,7 +34,7 @@ pub fn migration(me: usize, busy: &[Busy]) -> Option<Migration> {
     (busy[me] > MUCH && busy[me] - least > WORTH_IT).then_some(Migration::EveryOther(to))
 }
 
-/// The core for a new connection: the first, unless it is overloaded.
+/// Chooses the CPU core for a new connection: core 0, or the least busy core if core 0 is overloaded.
 #[must_use]
 pub fn first_core(busy: &[Busy]) -> usize {
     if busy[0] > MUCH { least_busy(busy).0 } else { 0 }

@@ -27,13 +27,13 @@ pub const EVICTION_MS: u64 = 120_000;
 
 /// Epoch of a request that opens a session.
 pub const INITIAL_EPOCH: i32 = 0;
-/// Epoch of a request that closes its session and wants no other.
+/// The fetch session epoch with which a request closes its session without opening a new one.
 pub const FINAL_EPOCH: i32 = -1;
 
 /// A partition as a client named it: by id since Fetch version 13, by name before.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PartitionKey {
-    /// The topic's id; zero where names are used.
+    /// The topic id; zero in Fetch versions that identify topics by name.
     pub topic_id: Uuid,
     /// The topic's name; empty where ids are used.
     pub topic: Arc<str>,
@@ -203,7 +203,8 @@ impl FetchSessions {
         self.sessions.is_empty()
     }
 
-    /// Determines a request's partitions and response type. `random` provides the id of a new session.
+    /// Applies a Fetch request to the fetch session cache. Returns the kind of response to send, such as full or incremental, and the
+    /// partitions to read. `random` provides the id of a new session.
     ///
     /// # Errors
     /// FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH or FETCH_SESSION_TOPIC_ID_ERROR.
@@ -315,8 +316,8 @@ impl FetchSessions {
         }
     }
 
-    /// Records a response in its session. Returns for each partition whether to include it: always, unless it is unchanged in an
-    /// incremental response.
+    /// Updates the fetch session with a response, and returns for each partition whether to include it. A full response includes all
+    /// partitions, and an incremental one only those that changed.
     pub fn finish(&mut self, context: Context, answers: &[(PartitionKey, ResponseSummary)]) -> Vec<bool> {
         let all = vec![true; answers.len()];
         let (Context::Full(id) | Context::Incremental(id)) = context else { return all };

@@ -22,7 +22,7 @@ pub struct DeniedAccess {
     pub resource: String,
 }
 
-/// The reason and count of a denial.
+/// How often the same request was denied, with the latest time, the reason and a remedy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Refusal {
     pub count: u64,

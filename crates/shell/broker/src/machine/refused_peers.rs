@@ -22,8 +22,9 @@ struct LastWarning {
 pub struct RefusedPeers(BTreeMap<(IpAddr, String), LastWarning>);
 
 impl RefusedPeers {
-    /// Counts a rejected peer. If a warning is due, calls the rate limiter `admit` with whether it is the first warning for this address;
-    /// a suppressed warning stays due. Returns the number of rejections to report and the result of `admit`.
+    /// Counts a rejected connection and decides whether to log a warning. If one is due, calls the rate limiter `admit`, passing true if
+    /// it is the first for this address. Returns the number of rejections to report and the result of `admit`, or `None` to log nothing.
+    /// A warning that `admit` suppresses stays due.
     pub fn note<T>(
         &mut self,
         now_ms: u64,

@@ -25,7 +25,7 @@ pub struct CoreMetrics {
     traffic: Vec<Traffic>,
 }
 
-/// Bytes of one listener on one core.
+/// Counters of the bytes that one listener has received and sent on one core.
 #[derive(Debug, Default)]
 pub struct Traffic {
     pub bytes_in: Counter,
@@ -33,7 +33,7 @@ pub struct Traffic {
 }
 
 impl CoreMetrics {
-    /// The traffic of a listener, by [`Metrics::listener`]'s number.
+    /// Returns a listener's byte counters. `listener` is the index from [`Metrics::listener`].
     #[must_use]
     pub fn traffic(&self, listener: usize) -> &Traffic {
         &self.traffic[listener]

@@ -37,7 +37,7 @@ pub struct RequestTimings {
     pub handled: Tick,
     /// The time at which the response became ready to send.
     pub ready: Tick,
-    /// The response was queued for the socket.
+    /// When the response was queued to be written to the socket.
     pub queued: Tick,
 }
 

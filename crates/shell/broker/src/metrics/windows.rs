@@ -1,4 +1,5 @@
-//! Quantiles over a recent window, which dashboards expect because Kafka's histograms decay.
+//! Computes quantiles over a sliding time window. Dashboards built for Kafka expect recent values, because Kafka's histograms discount
+//! old samples.
 //!
 //! The histograms are cumulative, so the values of the last one to two minutes are computed by subtracting an earlier snapshot. Two
 //! snapshots are kept, and metrics scrapes rotate them; without scrapes no work is done.

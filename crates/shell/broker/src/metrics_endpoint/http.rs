@@ -78,7 +78,7 @@ impl Endpoint {
         Arc::new(Self { phase: Mutex::new(Phase::Starting), token, tls })
     }
 
-    /// Sets the node's phase.
+    /// Tells the metrics endpoint that the node has entered a new lifecycle phase.
     pub fn enter(&self, phase: Phase) {
         *self.phase.lock().unwrap_or_else(PoisonError::into_inner) = phase;
     }

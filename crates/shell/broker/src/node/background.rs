@@ -59,7 +59,7 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
     tasks
 }
 
-/// Starts replication once a second broker has registered, so that a single node does not poll for replicas.
+/// Starts the replication tasks once a second broker has registered, so that a single-node cluster does no needless polling.
 async fn replicate(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     // Wait for a second broker to register. The wait fails only when the node is stopping.

@@ -11,7 +11,7 @@ use crate::quorum::QuorumError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
-    /// The directories cannot be used.
+    /// The node's data directories cannot be used.
     #[error(transparent)]
     Data(#[from] DataError),
     /// An address cannot be listened on.
@@ -33,7 +33,7 @@ pub enum NodeError {
     /// The controller rejected the broker's registration.
     #[error("the controller refused this broker: {0}")]
     Registration(String),
-    /// A log failed.
+    /// An operation on a log or a log directory failed.
     #[error(transparent)]
     Log(LogError),
     /// `headwater.faults` is invalid.

@@ -11,12 +11,12 @@ use super::NodeError;
 use crate::metrics_endpoint::Endpoint;
 use crate::tls;
 
-/// Connections that may wait to be accepted.
+/// The listen backlog of the metrics endpoint: the maximum number of connections waiting to be accepted.
 const BACKLOG: u32 = 64;
 
 /// The metrics endpoint and its task, if enabled.
 pub(super) struct MetricsServer {
-    /// Receives the node's phase changes.
+    /// The metrics endpoint's shared state, which is updated when the node enters another lifecycle phase.
     pub(super) endpoint: Arc<Endpoint>,
     /// The address on which the metrics endpoint listens, if it is enabled.
     pub(super) address: Option<SocketAddr>,
@@ -31,8 +31,8 @@ impl Drop for MetricsServer {
     }
 }
 
-/// Opens the endpoint. An explicitly configured address must be available. If the default port is taken, any free port is used, so that
-/// a second node does not fail over a port that the user never chose.
+/// Starts the metrics endpoint, and fails if an explicitly configured address is unavailable. If the default port is in use, any free
+/// port is chosen instead, so that a second node on the same host can still start.
 pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<MetricsServer, NodeError> {
     const KEY: &str = "headwater.metrics.listener";
     let tls = tls::of_listener(runtime, config, METRICS_LISTENER).map_err(NodeError::Certificate)?;

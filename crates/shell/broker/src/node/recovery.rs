@@ -86,7 +86,8 @@ impl StoppedNode {
         Ok(Self { runtime: runtime.clone(), data, config })
     }
 
-    /// Reads the metadata log and contacts the other voters. `None` if the node is recovered already and has not run since.
+    /// Plans a quorum recovery by reading the metadata log and contacting the other voters. Returns `None` if the node has already been
+    /// recovered and has not run since.
     ///
     /// # Errors
     /// When the log cannot be read.
@@ -188,8 +189,8 @@ impl StoppedNode {
     }
 }
 
-/// The reason to refuse a quorum recovery, given the other voters' responses. This node is in `own_epoch`, and has `own_votes` of the
-/// quorum's `voters`.
+/// Returns the reason to refuse a quorum recovery, if any, based on the other voters' responses. `own_epoch` is this node's Raft epoch,
+/// `own_votes` is 1 if this node is a voter and otherwise 0, and `voters` is the number of voters.
 fn refusal(
     own_epoch: LeaderEpoch,
     own_votes: usize,

@@ -134,7 +134,8 @@ impl ActiveController {
         Ok(())
     }
 
-    /// Runs one round of elections. Returns false if more remain, so that other operations can run in between.
+    /// Runs one batch of partition leader elections, and returns false if more remain. Batching lets other controller operations run in
+    /// between.
     async fn elect(
         &mut self,
         replica: &mut Replica,
@@ -224,7 +225,7 @@ impl ActiveController {
         Ok(decision.answer)
     }
 
-    /// Appends one batch. The controller has applied it when this succeeds and is unchanged when it does not.
+    /// Appends one batch to the metadata log and applies it to the controller's state. On failure, that state is unchanged.
     async fn append(&mut self, replica: &mut Replica, batch: EncodedBatch) -> Result<(), DecisionError> {
         let mut next = self.controller.clone();
         let base_offset = replica.end_offset();

@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const HEARTBEAT_PATIENCE: Duration = Duration::from_millis(4_500);
 /// The back-off before a request to the controller is retried.
 const AGAIN: Duration = Duration::from_millis(50);
-/// The timeout of one attempt: the default of `controller.socket.timeout.ms`.
+/// The timeout of one request attempt to the controller. It equals the default of `controller.socket.timeout.ms`.
 const ANSWER_MOST: Duration = Duration::from_secs(30);
 /// The response size limit, well above any real response.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;

@@ -1,5 +1,5 @@
-//! The quorum task. It owns and connects the replica, the loader of committed metadata and, while this node leads, the active
-//! controller.
+//! The task that runs this node's part of the metadata quorum. It owns and coordinates the Raft replica, the loader of committed metadata
+//! and, while this node is the leader, the active controller.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,7 +36,7 @@ struct Driver {
     next_foreign_warning: Tick,
 }
 
-/// The time between two warnings about calls from another cluster, which arrive every second.
+/// The minimum interval between warnings about Raft requests from another cluster. Such requests arrive every second.
 const FOREIGN_WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Starts the quorum's task and returns at once. The task loads the metadata log in `directory`, becomes the leader or catches up
@@ -68,10 +68,11 @@ pub fn start(
     RunningQuorum { handle, task, first_image }
 }
 
-/// Logs why the task ends, and takes the directory offline if it is the cause. `served` is whether the node had started.
+/// Handles the error that ends the metadata quorum task: logs it and takes the log directory offline, depending on the kind of error.
+/// `served` is whether the node had finished starting.
 fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
     if matches!(error, QuorumError::SecondCluster(_) | QuorumError::FormerVoter | QuorumError::Recovered) {
-        // Keep the log directory online, because it is intact. The node reports these errors when it stops.
+        // These quorum errors are not disk failures, so keep the log directory online. The node reports them when it stops.
     } else if served {
         tracing::error!(%error, "metadata quorum stopped");
         // Take the directory offline immediately, so that it is no longer reported as online.
@@ -171,7 +172,8 @@ impl Driver {
     async fn check_caller(&mut self, request: &Request) -> Result<(), QuorumError> {
         let raft = &self.config.raft;
         let Some(call) = ForeignCall::of(request, &raft.cluster_id, raft.local.key) else { return Ok(()) };
-        // Skip the check until the first metadata image is published; before that, a cluster with topics could look empty.
+        // Do not check for a second cluster until the first metadata image is published; before that, this cluster could look empty
+        // although it has topics.
         if self.outlets.first_image.is_some() {
             return Ok(());
         }

@@ -14,7 +14,7 @@ pub enum QuorumError {
     /// A file operation failed.
     #[error("metadata quorum: {what}: {source}")]
     Io {
-        /// The operation, with the path relative to the log directory.
+        /// A description of the operation that failed, including the file's path relative to the log directory.
         what: String,
         source: io::Error,
     },
@@ -24,7 +24,7 @@ pub enum QuorumError {
     /// `quorum-state` is damaged, so this replica's epoch and vote are unknown.
     #[error(transparent)]
     QuorumState(QuorumStateError),
-    /// The log starts after offset 0, and no snapshot reaches its start.
+    /// The metadata log starts after offset 0, and no usable snapshot covers all the records before its start.
     #[error(
         "the metadata log begins at offset {log_start_offset} and no usable snapshot reaches it{}",
         snapshot_errors(.damaged)
@@ -37,7 +37,7 @@ pub enum QuorumError {
     /// This replica cannot join the quorum.
     #[error(transparent)]
     Raft(StartError),
-    /// A record cannot be read or contradicts those before it.
+    /// A metadata record cannot be decoded, or is inconsistent with earlier records.
     #[error("metadata record at offset {offset}: {why}")]
     Record {
         /// The record's offset in the metadata log.
@@ -48,7 +48,8 @@ pub enum QuorumError {
     /// The cluster uses features that this version lacks. The list is never empty.
     #[error("{}{}", feature_lines(.0), missing::advice(.0))]
     Missing(Vec<Missing>),
-    /// The cluster uses features that this version lacks. The controllers are other nodes, and only they can lower the levels.
+    /// The cluster uses features that this Headwater version does not support. The active controller is on another node, so the feature
+    /// levels must be lowered there.
     #[error("{}{}", feature_lines(.0), missing::advice_for_cluster(.0))]
     MissingInCluster(Vec<Missing>),
     /// The controller cannot generate its activation records, for a new cluster or a new leader epoch.
@@ -100,7 +101,8 @@ fn feature_lines(missing: &[Missing]) -> String {
 /// Why a controller operation failed. It had no effect, unless a variant says otherwise.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
-    /// The controller does not run, or stopped before the input was committed: whether it takes effect is unknown.
+    /// This node is not the active controller, or stopped being it before the operation was committed. The operation may or may not take
+    /// effect.
     #[error("the controller is not active")]
     NotController,
     /// The controller did not start the operation before its deadline.

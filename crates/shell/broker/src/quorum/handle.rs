@@ -102,7 +102,7 @@ impl QuorumHandle {
         }
     }
 
-    /// The channel to the active controller, unless that is on this node.
+    /// Returns the channel for requests to the active controller; `None` if this node is the active controller.
     #[must_use]
     pub fn controller(&self) -> Option<&ControllerChannel> {
         (!self.status().is_active).then_some(&self.controller)
@@ -156,7 +156,7 @@ impl QuorumHandle {
         let _ = self.images().wait_for(|image| image.provenance.offset + 1 >= end_offset).await;
     }
 
-    /// The image that was published last. Costs no lock.
+    /// Returns the latest published metadata image, without taking a lock.
     #[must_use]
     pub fn image(&self) -> Arc<Image> {
         self.image.load_full()
@@ -201,7 +201,7 @@ pub struct RunningQuorum {
 }
 
 impl RunningQuorum {
-    /// Waits until this node has caught up and the first image is published. To be called once.
+    /// Waits until this node has caught up with the metadata log and published its first metadata image. Call it only once.
     ///
     /// # Errors
     /// When the files are damaged, the node may not take part in the quorum, or storage fails.

@@ -54,7 +54,7 @@ pub(super) fn load(disk: Arc<dyn Disk>, config: &QuorumConfig, now: Now) -> Resu
     drop(loader.take_images());
     let bootstrap = bootstrap(&*disk, config, loader.image())?;
     if raft.is_only_voter() {
-        // Check the feature levels before the election writes anything.
+        // Check that the feature levels are supported now, before this sole voter elects itself and writes to the metadata log.
         check_features(loader.image(), &bootstrap, config)?;
         let snapshot = snapshot.map_or_else(|| "none".to_owned(), |id| id.to_string());
         tracing::info!(snapshot, replayed_from = %from, %log_end, topics = loader.image().topics.len(), "metadata loaded");
@@ -128,7 +128,8 @@ fn load_one(
     Ok(())
 }
 
-/// Registers the snapshots up to `used` with the log, and deletes those that end before the log start offset.
+/// Registers the snapshot that was loaded (`used`) and older snapshots with the metadata log. Snapshots that end before the log start
+/// offset are deleted instead.
 fn attach_snapshots(
     disk: &dyn Disk,
     log: &mut MetadataLog,

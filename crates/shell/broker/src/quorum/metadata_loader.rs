@@ -17,7 +17,7 @@ use super::records;
 use super::replica::Replica;
 use super::storage::StoredSnapshot;
 
-/// Pause before the log is read again when no file could be opened.
+/// The delay before a read of the metadata log is retried after a file could not be opened.
 const READ_AGAIN: Duration = Duration::from_millis(100);
 
 pub(super) struct MetadataLoader {
@@ -131,7 +131,7 @@ impl MetadataLoader {
         Ok(())
     }
 
-    /// Takes the images of the applied records. They exclude an open metadata transaction.
+    /// Returns the metadata images built since the last call. They do not include the records of an open metadata transaction.
     pub(super) fn take_images(&mut self) -> Vec<Loaded> {
         if let Some(loaded) = self.loader.publish() {
             self.progress.1 = Some(loaded.image.clone());

@@ -198,7 +198,7 @@ impl MetadataLog {
         Ok((self.log.delete_segments(count, now_ms)?, outdated))
     }
 
-    /// Makes everything durable, indexes and checkpoints too, as a clean stop leaves it.
+    /// Closes the metadata log for a clean shutdown, making its records, indexes and checkpoints durable.
     pub(super) fn close(&mut self) -> Result<(), LogError> {
         self.log.close()
     }

@@ -17,7 +17,8 @@ pub(super) const QUEUE: usize = 256;
 
 /// A component that is updated from each new metadata image, such as the node's partitions or a cache.
 pub trait Subscriber {
-    /// Applies a new image. The next image and dependent responses wait until the future completes.
+    /// Applies a new metadata image to this component. Until the returned future completes, no further image is published and responses
+    /// that depend on this one are delayed.
     fn publish<'a>(&'a mut self, loaded: &'a Loaded) -> LocalBoxFuture<'a, ()>;
 }
 

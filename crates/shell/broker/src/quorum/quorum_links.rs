@@ -18,7 +18,7 @@ use headwater_runtime::{Runtime, Tick};
 
 use super::config::QuorumConfig;
 
-/// The most idle connections, and unresponsive addresses, that are kept. The oldest is evicted.
+/// The maximum number of idle connections to keep, and also of unresponsive addresses to remember. Beyond it, the oldest is evicted.
 const MOST: usize = 32;
 /// The response size limit. It must fit the largest metadata batch, because the first batch is always sent whole.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
@@ -73,7 +73,7 @@ impl QuorumLinks {
         });
     }
 
-    /// The next outcome of a request. Safe to cancel.
+    /// Waits for the next response to, or failure of, an outgoing Raft request. Cancel-safe.
     pub(super) async fn response(&mut self) -> Event {
         self.responses.recv().await.expect("the pool keeps a sender")
     }

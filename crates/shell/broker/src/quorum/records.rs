@@ -19,7 +19,7 @@ pub(crate) struct EncodedBatch {
     pub records: Vec<MetadataRecord>,
 }
 
-/// Why records cannot become batches.
+/// Why metadata records could not be encoded as record batches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct EncodeFailure(pub String);
 

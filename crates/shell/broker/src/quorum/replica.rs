@@ -32,10 +32,11 @@ use super::snapshots::Snapshots;
 use super::status::QuorumDescription;
 use super::storage::{self, StoredSnapshot};
 
-/// Pause before a sync is tried again for which no file could be opened.
+/// The delay before retrying a metadata log sync that failed because a file could not be opened.
 const SYNC_AGAIN: Duration = Duration::from_millis(100);
 
-/// A batch of the local active controller. It is kept in memory until the commit, so it need not be read and applied again.
+/// A batch of metadata records that this node wrote as the active controller. It is kept in memory until it is committed, so that it need
+/// not be read from the log and applied again.
 pub(super) struct ProposedBatch {
     pub info: Batch,
     pub records: Vec<MetadataRecord>,
@@ -123,7 +124,7 @@ impl Replica {
         })
     }
 
-    /// Appends a batch of metadata records as the leader. `controller` has applied them.
+    /// Appends a batch of metadata records as the leader. `controller` is the controller state with those records already applied.
     pub(super) async fn propose(
         &mut self,
         batch: EncodedBatch,
@@ -144,7 +145,7 @@ impl Replica {
         self.after_proposal(outcome).await
     }
 
-    /// Raises `kraft.version`: appends a control batch with the level and the voters.
+    /// Upgrades `kraft.version` by appending a control batch with the new level and the voter set.
     pub(super) async fn upgrade(&mut self, version: KRaftVersion) -> Result<(), DecisionError> {
         let outcome = self.raft.upgrade(now(&self.runtime), version);
         self.after_proposal(outcome).await?;
@@ -209,7 +210,8 @@ impl Replica {
                     self.replies.answer_with_snapshot(ticket, response, id, bytes);
                 }
                 Action::StoreSnapshot { id, position, bytes, is_last } => {
-                    // Wait for a local snapshot in progress: it must not finish later or write to the same file.
+                    // Before storing the leader's snapshot, wait for any snapshot that this node is still writing. That one must not
+                    // complete afterwards or write to the same file.
                     self.snapshots.finish(self.raft.log_mut()).await;
                     let disk = Arc::clone(&self.directory.disk);
                     self.directory

@@ -1,5 +1,5 @@
-//! Responses of the raft machine on their way to other nodes. Records and snapshots are read by an I/O thread: they may be cold, and
-//! the quorum's task must not wait for them.
+//! Sends the Raft state machine's responses to other nodes. An I/O thread reads their records and snapshots, because those may not be in
+//! the page cache and the quorum's task must not block.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;

@@ -80,7 +80,7 @@ impl Snapshots {
         SnapshotId { end_offset: provenance.offset + 1, epoch: provenance.epoch }
     }
 
-    /// Whether the image holds records that no snapshot holds.
+    /// Whether the metadata image includes records that are newer than the latest snapshot.
     fn has_news(&self, log: &MetadataLog) -> bool {
         let latest = log.snapshots().last().map_or(Offset::ZERO, |info| info.id.end_offset);
         self.bytes_since > 0 && self.id().end_offset > latest

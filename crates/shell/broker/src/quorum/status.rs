@@ -3,7 +3,7 @@
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_raft::{Replication, VoterSet};
 
-/// The quorum state that every node has. It changes with elections and voters, not with records.
+/// The metadata quorum's state as known to any node. It changes on elections and voter changes, but not when records are appended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct QuorumStatus {
     pub epoch: LeaderEpoch,
@@ -13,7 +13,7 @@ pub struct QuorumStatus {
     pub voted_id: Option<NodeId>,
     /// The active controller is on this node.
     pub is_active: bool,
-    /// This node is in the latest voter set, with its current directory.
+    /// Whether the latest voter set contains this node with its current directory id.
     pub is_voter: bool,
     /// This node is the only voter.
     pub is_only_voter: bool,

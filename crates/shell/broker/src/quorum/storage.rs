@@ -1,4 +1,4 @@
-//! The files of the quorum beside the log: `quorum-state` and the checkpoints. Everything here blocks.
+//! Access to the quorum's files other than log segments: `quorum-state` and the metadata snapshots. All functions here do blocking I/O.
 
 use std::io;
 
@@ -71,7 +71,7 @@ pub(crate) fn list_snapshots(disk: &dyn Disk) -> Result<Vec<SnapshotId>, QuorumE
     Ok(snapshots)
 }
 
-/// A checkpoint in memory.
+/// The header and records of a metadata snapshot (`.checkpoint` file), loaded into memory.
 pub(crate) struct StoredSnapshot {
     pub header: SnapshotHeader,
     pub records: Vec<MetadataRecord>,

@@ -21,7 +21,7 @@ pub(super) struct Wiring {
     pub handle: QuorumHandle,
     pub messages: mpsc::Receiver<Message>,
     pub outlets: QuorumOutputs,
-    /// The publisher task, which ends when the driver drops its sender.
+    /// The task that publishes metadata images. It ends when the quorum task closes the channel to it.
     pub publisher: TaskHandle<()>,
     pub first_image: oneshot::Receiver<()>,
 }

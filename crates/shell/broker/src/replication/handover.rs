@@ -24,7 +24,7 @@ use crate::broker::Broker;
 
 /// The interval between attempts to leave the ISRs while a log directory is full or has damaged replicas.
 const INTERVAL: Duration = Duration::from_millis(500);
-/// How long a leader waits for its followers to copy the records that it acknowledged alone.
+/// Before giving up its leadership, how long a leader waits for followers to replicate the records that it acknowledged with acks=1.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const DRAIN_POLL: Duration = Duration::from_millis(10);
 

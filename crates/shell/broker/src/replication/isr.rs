@@ -31,7 +31,8 @@ pub(crate) async fn run(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     let mut brokers = images.get().cluster.clone();
     loop {
-        // Wake on broker changes: a lost broker holds back high watermarks until the partitions learn that it is ineligible.
+        // Also wake when broker registrations change: a failed broker blocks high watermarks until the partitions learn that it is no
+        // longer eligible for the ISR.
         let changed = images.wait_for(|image| image.cluster != brokers);
         match broker.runtime.timeout(INTERVAL, changed).await {
             Ok(Ok(image)) => brokers = image.cluster.clone(),
@@ -64,7 +65,7 @@ pub(crate) fn eligible(broker: &Broker) -> EligibleBrokers {
     Arc::new(active.map(|known| (known.id, known.epoch)).collect())
 }
 
-/// Sends the proposals in one AlterPartition request.
+/// Sends the proposed ISR changes to the controller in one AlterPartition request.
 async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionResponse, ErrorCode> {
     let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
     for Proposed { partition, epoch, proposal, .. } in proposed {

@@ -160,7 +160,8 @@ impl LeaderEndpoint {
         }
     }
 
-    /// Requests the largest epoch up to `wanted`, and its end offset, from the leader of `epoch`.
+    /// Asks the partition's leader for its largest leader epoch at or below `wanted`, and that epoch's end offset. `epoch` is the current
+    /// leader epoch.
     pub(super) async fn end_of_epoch(
         &mut self,
         partition: &TopicPartition,

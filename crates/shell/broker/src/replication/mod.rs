@@ -38,7 +38,7 @@ type FetcherId = (NodeId, u32);
 /// The leader and partitions assigned to one fetcher.
 #[derive(Clone)]
 struct Assignment {
-    /// Where the leader listens.
+    /// The host and port of the partition leader's listener.
     leader: HostPort,
     /// The partitions that the replica fetcher replicates, each with its leader epoch.
     partitions: Arc<BTreeMap<TopicIdPartition, (LeaderEpoch, Arc<Partition>)>>,
@@ -125,7 +125,7 @@ fn assignments(broker: &Broker, image: &Image) -> BTreeMap<FetcherId, Assignment
     followed.into_iter().filter_map(with_address).collect()
 }
 
-/// The index of a partition's fetcher. The partitions of one topic are assigned round-robin.
+/// Returns the index of the replica fetcher that fetches a partition. The partitions of one topic are assigned round-robin.
 pub(crate) fn spread(id: &TopicIdPartition, fetchers: u32) -> u32 {
     let topic = (id.topic_id.0 >> 64) as u32;
     topic.wrapping_add(id.partition.0.unsigned_abs()) % fetchers

@@ -24,7 +24,7 @@ pub(super) enum Change {
     LogStart(Offset),
     /// The log diverges from the leader's and must be truncated.
     Truncate(LogEnd),
-    /// The fetch offset is outside the leader's log.
+    /// Reset the follower's log, because its fetch offset is outside the range of the leader's log.
     Reset(Reset),
     /// Discard the follower's local log and restart it after these tiered records, because the next records that it needs are only in
     /// remote storage.
@@ -51,8 +51,8 @@ impl PartitionChange {
                         partition.follow_leader_log_start(epoch, leader.log_start_offset)
                     }
                     _ if !partition.reconcile(epoch, from, records, leader, now_ms)? => Ok(()),
-                    // This fetch only checked that the leader has the follower's last record. Apply its high watermark, which the fetch
-                    // session may not repeat, and leave new records to the next fetch.
+                    // This fetch only verified that the leader has the follower's last record, so leave new records to the next fetch.
+                    // Apply the response's high watermark now, because incremental fetch responses may not repeat it.
                     Some(Purpose::Probe) => {
                         partition.append_as_follower(epoch, from + 1, &[], leader, now_ms)
                     }

@@ -61,7 +61,8 @@ impl Drop for Download {
     }
 }
 
-/// One replica fetcher's downloads from remote storage, which followers need to restart their logs after the tiered records.
+/// A replica fetcher's pending downloads from remote storage. A follower that is behind the leader's local log needs one before it can
+/// start a new local log after the tiered records.
 pub(super) struct RemoteRestarts {
     downloads: Vec<Download>,
     permits: Permits,
@@ -72,7 +73,8 @@ impl RemoteRestarts {
         Self { downloads: Vec::new(), permits: Permits::new(CONCURRENT_DOWNLOADS) }
     }
 
-    /// Cancels the downloads of partitions that are no longer followed in the same epoch.
+    /// Cancels the remote storage downloads for partitions that this broker no longer follows in the leader epoch in which the download
+    /// began.
     pub(super) fn retain(&mut self, is_followed: impl Fn(&TopicIdPartition, LeaderEpoch) -> bool) {
         self.downloads.retain(|download| is_followed(&download.id, download.epoch));
     }

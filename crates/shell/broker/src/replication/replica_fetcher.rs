@@ -298,7 +298,8 @@ impl ReplicaFetcher {
         Some(PartitionChange { partition, epoch, change })
     }
 
-    /// Counts the records that were fetched at `from` against the throttle, and returns the change that stores them.
+    /// Counts the records fetched from offset `from` against the replication throttle, and returns a `Change` that stores them in the
+    /// follower's log.
     fn fetched_records(
         &self,
         partition: &Partition,
@@ -321,7 +322,8 @@ impl ReplicaFetcher {
         Change::Records { from, purpose, answer: Arc::clone(answer), records, leader }
     }
 
-    /// Handles OFFSET_MOVED_TO_TIERED_STORAGE. The partition is fetched again with a back-off until its remote state is downloaded.
+    /// Handles OFFSET_MOVED_TO_TIERED_STORAGE in a Fetch response. The follower retries the fetch with a back-off until it has
+    /// downloaded, from remote storage, the state that it needs to restart its log.
     async fn handle_moved(
         &mut self,
         partition: Arc<Partition>,
@@ -329,7 +331,8 @@ impl ReplicaFetcher {
         log_start: Offset,
     ) -> Option<PartitionChange> {
         let (broker, epoch) = (&self.broker, position.leader_epoch);
-        // Never restart the log for a fetch below its end (a repair): local retention replaces a damaged segment with its remote copy.
+        // If the fetch was to repair offsets that are now only in tiered storage, just adopt the leader's log start offset. Do not
+        // discard the local log: local retention will delete the damaged segment, leaving its remote copy.
         if self.purposes.contains_key(&partition.id) {
             return Some(PartitionChange { partition, epoch, change: Change::LogStart(log_start) });
         }

@@ -30,8 +30,8 @@ impl Default for BrokerConnections {
 }
 
 impl BrokerConnections {
-    /// Records that a connection carried an accepted heartbeat of this broker incarnation. `heard` is the connection's own set of such
-    /// brokers.
+    /// Counts a connection as belonging to a broker incarnation, after a heartbeat on it was accepted. `heard` records the brokers for
+    /// which this connection is already counted.
     pub fn count(&self, heard: &HeartbeatingBrokers, incarnation: Incarnation) {
         let mut heard = lock(&heard.0);
         if heard.get(&incarnation.0).is_none_or(|known| known.incarnation != incarnation) {

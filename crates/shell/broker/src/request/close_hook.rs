@@ -16,7 +16,8 @@ struct Registered {
 }
 
 impl CloseHook {
-    /// Returns the connection's id. On the first call, `make` creates the id and the close callback.
+    /// Registers a callback that runs when the connection closes, and returns the connection's id. `make` creates both, and is called
+    /// only the first time.
     pub fn register(&self, make: impl FnOnce() -> (u64, OnClose)) -> u64 {
         let register = || {
             let (id, on_close) = make();

@@ -1,4 +1,4 @@
-//! The order of a connection's appends to one partition, while some wait for schema validation or a transaction coordinator.
+//! Keeps a connection's appends to a partition in request order, even while some wait for schema validation or a transaction coordinator.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

@@ -84,7 +84,7 @@ impl Peer {
         is_known && !self.by_delegation_token
     }
 
-    /// Names this client in an audit event.
+    /// Adds this client's principal and host to an audit event.
     pub(crate) fn attribute(&self, event: Event) -> Event {
         event.principal(self.principal.to_string()).client(&*self.host)
     }
@@ -135,7 +135,8 @@ impl Peer {
         denied.map(str::to_owned).collect()
     }
 
-    /// Those of the topics that the peer may not create. CREATE on the cluster covers all topics but the protected ones.
+    /// Returns the topics among `names` that the client may not create. CREATE on the cluster authorizes any topic except those in
+    /// `headwater.acl.protected.topics`.
     pub fn uncreatable_topics<'n>(&self, names: impl IntoIterator<Item = &'n str>) -> BTreeSet<String> {
         let has_cluster_acl = self.allows_silently(AclOperation::Create, Resource::Cluster);
         let needs_own_acl = |name: &&str| !has_cluster_acl || self.authorizer.protects(Resource::Topic(name));

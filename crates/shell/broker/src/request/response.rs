@@ -8,7 +8,7 @@ use headwater_log::disk::DiskFile;
 
 use crate::metrics::requests::ErrorTally;
 
-/// A part of a response.
+/// One part of an encoded response: bytes in memory, or a range of a file.
 pub enum Piece {
     /// Encoded bytes.
     Bytes(Vec<u8>),
@@ -22,7 +22,7 @@ pub enum Piece {
 }
 
 impl Piece {
-    /// Bytes that the piece puts on the wire.
+    /// The size in bytes of this part of the response on the wire.
     #[must_use]
     pub fn len(&self) -> u64 {
         match self {

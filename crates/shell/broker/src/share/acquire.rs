@@ -103,8 +103,8 @@ impl LeaderSharePartition {
         )
     }
 
-    /// Bytes that could be read, for `fetch.min.bytes`. `u64::MAX` where waiting is of no use: after an error, and at the end of a
-    /// segment that is not the last.
+    /// Returns the number of readable bytes, to compare with `fetch.min.bytes`. Returns `u64::MAX` if waiting for more would not help:
+    /// after an error, or at the end of a segment that is not the last.
     pub(crate) fn available_bytes(&self, demand: &Demand<'_>) -> Result<u64, NotCached> {
         let read = match self.next(demand.parked) {
             Ok(Some(next)) => self.read(next, demand)?,

@@ -18,7 +18,7 @@ use headwater_share::{DELIVER_AT_HEADER, FetchPosition, LogBatch, RecordInfo, ke
 
 use super::decoded::{BatchKey, DecodedBatch, DecodedBatches, DecodedRecord};
 
-/// After a batch of less than this size, the next ones are probably small too, and [`READ_AHEAD_BYTES`] are read at once.
+/// The batch size below which read-ahead is used. The following batches are probably small too, so [`READ_AHEAD_BYTES`] are read at once.
 const SMALL_BATCH_BYTES: usize = 2 * 1024;
 const READ_AHEAD_BYTES: usize = 32 * 1024;
 
@@ -58,7 +58,8 @@ struct BatchPosition {
 }
 
 impl BatchPositions {
-    /// The batches from the first to the last acquired record; `None` if nothing is acquired.
+    /// Returns the part of the log from the batch with the first acquired record to the batch with the last one; `None` if no record is
+    /// acquired.
     pub(super) fn covering(self, acquired: &[AcquiredRecords]) -> Option<LogSlice> {
         let (from, to) = (acquired.first()?.first_offset, acquired.last()?.last_offset);
         let first = self.batches.iter().find(|batch| batch.last_offset.0 >= from)?;
@@ -120,7 +121,7 @@ impl<'a> Walk<'a> {
         Ok(&self.buffer[start..start + len])
     }
 
-    /// Moves to the next whole batch.
+    /// Advances to the next record batch and returns its header; `None` if no complete batch remains.
     pub(super) fn next_header(&mut self) -> Result<Option<BatchHeader>, WalkError> {
         let read_len = if (1..SMALL_BATCH_BYTES).contains(&self.size) { READ_AHEAD_BYTES } else { 0 };
         self.position += std::mem::take(&mut self.size) as u64;
@@ -156,8 +157,8 @@ impl<'a> Walk<'a> {
             && let Some(header) = self.next_header()?
         {
             let (base_offset, last_offset) = (self.base_offset(&header)?, header.last_offset());
-            // Skip empty batches without a producer id like aborted ones. In an offset-preserving topic copy, one can cover billions of
-            // offsets, which a consumer would acknowledge one by one.
+            // Skip an empty batch without a producer id, as if it were aborted. Such batches fill offset gaps in a copied topic and can
+            // span billions of offsets, which a consumer would otherwise acknowledge one by one.
             let aborted = (header.record_count == 0 && !header.has_producer_id())
                 || (header.is_transactional() && aborted.iter().any(|it| is_part_of(&header, it)));
             let mut records = position.inspect_from.filter(|from| last_offset >= *from).map(|_| Vec::new());

@@ -30,7 +30,7 @@ const CONSENT: &str = "errors.deadletterqueue.group.enable";
 const BATCH_BYTES: usize = 256 * 1024;
 /// The approximate size of a dead-letter record's headers.
 const HEADER_BYTES: usize = 256;
-/// How often a read that waits for remote storage is repeated without a notification.
+/// The interval at which a read that is waiting for a remote storage download is retried, even if no completion notification arrives.
 const DOWNLOAD_RECHECK: Duration = Duration::from_millis(500);
 
 /// The key and the value of a record.
@@ -161,7 +161,8 @@ async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<Re
     }
 }
 
-/// Reads records; `None` while they are being downloaded. May wait for the disk.
+/// Reads the records to copy to a dead-letter topic, starting at offset `from`. Returns `None` while they are being downloaded from
+/// remote storage. May block on the disk.
 fn read_records(
     remote: Option<&RemoteLogManager>,
     log: &Arc<Partition>,
@@ -206,7 +207,7 @@ fn read_records(
         Ok(())
     };
     match copy() {
-        // A corrupt record gets a dead-letter record without its key and value.
+        // If the original record is corrupt, still write its dead-letter record, but without the key and value.
         Ok(()) | Err(WalkError::Corrupt(_)) => Ok(Some((records, end))),
         Err(error) => Err(format!("cannot read the record: {error:?}")),
     }

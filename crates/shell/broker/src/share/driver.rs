@@ -51,8 +51,8 @@ pub(super) async fn run(partition: &LeaderSharePartition) -> ErrorCode {
     }
 }
 
-/// Keeps a closed share partition's redelivery back-offs available for its next load. Returns when they are taken, the leader epoch ends,
-/// or `BACKOFF_RETENTION` has passed.
+/// After a share partition is closed, keeps its records' redelivery back-offs in memory in case it is loaded again. Completes when a new
+/// load has taken them over, the leader epoch ends, or `BACKOFF_RETENTION` has passed.
 pub(super) async fn keep_backoffs(partition: &LeaderSharePartition) {
     let server = &partition.context.server;
     let (mut images, deadline) = (server.quorum.images(), server.runtime.now() + BACKOFF_RETENTION);
@@ -83,7 +83,7 @@ async fn follow_metadata(partition: &LeaderSharePartition) -> Result<(), ErrorCo
     Ok(())
 }
 
-/// Ends with an error if the group's offsets were reset or deleted after the load. The next fetch then loads the new state.
+/// Watches for a reset or deletion of the share group's offsets, and then returns an error, so that the next fetch loads the new state.
 ///
 /// Fails if the group's offsets were reset while this share partition was loaded. A reset needs a group without members, but the share
 /// session of an evicted member keeps the partition loaded.
@@ -100,7 +100,8 @@ async fn detect_reset(partition: &LeaderSharePartition, stored: &Cell<Stored>) -
             {
                 return Err(ErrorCode::NotLeaderOrFollower);
             }
-            // Ignore coordinator errors that do not indicate an offset reset, because they also fail the next state write.
+            // Ignore share coordinator errors that do not indicate an offset reset. The next write of the share state fails with them
+            // too.
             Ok(_) => {}
             Err(_) => partition.check_due.notify_one(),
         }
@@ -137,7 +138,8 @@ impl<'a> Driver<'a> {
                 active.machine.expire(now);
             }
             active.drain(now);
-            // Keep an unexpired timer even if its deadline is obsolete, so that each new acquisition lock need not wake this task.
+            // Keep a running timer even if nothing is due at its deadline any more. New acquisition locks then need not wake this task to
+            // set a timer.
             let kept = active.timer_ms.filter(|timer_ms| *timer_ms > now.monotonic_ms);
             active.timer_ms = active.machine.next_deadline_ms(now).into_iter().chain(kept).min();
             let letters =
@@ -183,7 +185,8 @@ impl<'a> Driver<'a> {
         if error == ErrorCode::CoordinatorNotAvailable { Ok(()) } else { Err(ErrorCode::NotLeaderOrFollower) }
     }
 
-    /// Writes pending dead letters. `topic` is `None` if the group has disabled dead letters since they became due.
+    /// Writes a share group's pending dead letters to `topic`. Writes nothing if `topic` is `None`, which means that the group has
+    /// disabled dead letters in the meantime.
     fn write_dead_letters(
         &self,
         topic: Option<DeadLetterTopic>,
@@ -217,7 +220,7 @@ impl<'a> Driver<'a> {
     }
 }
 
-/// Waits for the future in `slot` and empties it; for ever if it is empty.
+/// Awaits the future in `slot`, then clears the slot. Never completes if the slot is empty.
 async fn completion<T>(slot: &mut Option<LocalBoxFuture<'_, T>>) -> T {
     let Some(future) = slot else { return std::future::pending().await };
     let output = future.await;

@@ -1,4 +1,4 @@
-//! Loads a share partition. Its start offset is stored, and valid in this leader's log, before the first delivery.
+//! Loads a share partition. Before any record is delivered, ensures that its start offset is persisted and is valid in this leader's log.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -71,8 +71,8 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
     // Check the share state against the log again, because the previous leader could write to it until this read fenced that leader.
     let valid = match (valid_part(partition, &state, previous)?, rewound) {
         (Some(valid), _) => {
-            // Skip the rewind if reading the share state did not make the coordinator store the current leader epoch. The coordinator
-            // then already knew that epoch, so this leader may have written the state itself.
+            // The share state refers to offsets that appear truncated. Rewind it only if the read above changed the stored leader epoch
+            // to the current one. Otherwise the coordinator already knew this epoch, so this leader may have written the state itself.
             if stored_leader_epoch(partition).await? != current {
                 return Ok(state);
             }
@@ -87,9 +87,10 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
     Ok(StoredState { state_epoch, start_offset: valid.start_offset, batches: valid.batches })
 }
 
-/// Rewinds share state that refers to truncated offsets, before fencing overwrites its `previous` leader epoch, the only evidence of the
-/// truncation. An interrupted load can then redeliver records, but not skip any. Returns the newly stored state and the valid part of the
-/// old one.
+/// Rewinds the stored share state if it refers to offsets that were truncated from the log. This must happen before the old leader is
+/// fenced, because fencing overwrites the stored leader epoch (`previous`), from which the truncation is detected. If loading is then
+/// interrupted, records may be redelivered but are never skipped. Returns the newly stored state and the still valid part of the old
+/// state.
 async fn rewind_before_fencing(
     partition: &LeaderSharePartition,
     previous: LeaderEpoch,
@@ -97,7 +98,8 @@ async fn rewind_before_fencing(
     let read = ReadState { key: partition.key.clone(), leader_epoch: previous.max(LeaderEpoch(0)) };
     let state = match partition.context.persist(read.clone()).await {
         Ok(state) => state,
-        // Skip the rewind if the stored leader epoch is fenced: after an offset reset, the coordinator knows a later one.
+        // Do not rewind the share state if reading it with the previous leader epoch is fenced. That happens after an offset reset, when
+        // the share coordinator already knows a later epoch.
         Err(ErrorCode::FencedLeaderEpoch) => return Ok(None),
         Err(_) => persist(partition, read).await?,
     };

@@ -86,7 +86,8 @@ impl SharePartitionManager {
         self.release(session);
     }
 
-    /// Releases a member's records in all of the group's partitions, including those that the session has forgotten.
+    /// Releases the records that a member has acquired in all of the group's partitions, including partitions that were removed from its
+    /// share session.
     fn release(&self, session: &SessionKey) {
         let partitions: Vec<_> = lock(&self.groups)
             .get(&session.group)
@@ -113,7 +114,8 @@ impl SharePartitionManager {
         lock(&self.groups).values().flat_map(|partitions| partitions.values().cloned()).collect()
     }
 
-    /// The share partition from which a member fetches. It begins to load if there is none for the current leader epoch.
+    /// Returns the share partition from which a member fetches. If there is none for the current leader epoch, creates one and starts
+    /// loading its state.
     pub(crate) fn join(
         self: &Arc<Self>,
         session: &SessionKey,

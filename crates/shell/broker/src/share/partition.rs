@@ -20,8 +20,8 @@ use headwater_storage::partition::{ParkedFetch, Partition};
 
 use super::{ShareContext, ShareSettings};
 
-/// The time without a share fetch after which the partition checks for an offset reset, because all members may have been evicted
-/// meanwhile.
+/// The time without a share fetch after which the share partition checks whether its offsets were reset. A reset needs an empty group,
+/// and all members may have been evicted during that time.
 const IDLE_MS: i64 = 3_000;
 
 pub(crate) struct LeaderSharePartition {
@@ -66,15 +66,15 @@ pub(super) struct Active {
     pub(super) machine: SharePartition,
     pub(super) settings: ShareSettings,
     state_epoch: i32,
-    /// Whether the count of finished records still has to be stored. An empty log's start offset is stored without it, so that
-    /// DescribeShareGroupOffsets omits the offset as Kafka does. The count is written with the first delivery, or when the last member
-    /// leaves.
+    /// Whether the delivery-complete count still has to be written to the share coordinator. For an empty log, the start offset is first
+    /// stored without that count, so that DescribeShareGroupOffsets omits the offset as Kafka does. The count is written with the first
+    /// delivery, or when the last member leaves.
     pub(super) has_unstored_count: bool,
     /// Set when a member joins the share group: no records are acquired until the partition's task has checked for an offset reset.
     pub(super) awaits_reset_check: bool,
     /// The time of the last share fetch, in monotonic milliseconds.
     last_fetch_ms: Option<i64>,
-    /// The pending state write and dead letters for the partition's task to start.
+    /// A share state write that is ready to send, and that the share partition's background task has not started yet.
     pub(super) write: Option<StateWrite>,
     pub(super) dead_letters: Option<Vec<DeadLetter>>,
     /// When the timer of the share partition's background task next fires, in monotonic milliseconds.
@@ -279,7 +279,8 @@ impl LeaderSharePartition {
         lock(&self.state).kept.is_some()
     }
 
-    /// Takes a closed share partition's redelivery back-offs for its next load, and wakes its old task so that it exits.
+    /// Takes the redelivery back-offs out of a closed share partition, so that they still apply when it is loaded again. Also wakes its
+    /// old task, so that it exits.
     pub(super) fn take_kept_backoffs(&self) -> Option<KeptBackoffs> {
         let kept = lock(&self.state).kept.take();
         self.work.notify_one();
@@ -295,8 +296,8 @@ impl LeaderSharePartition {
             let now_ms = self.now().monotonic_ms;
             let was_idle =
                 active.last_fetch_ms.replace(now_ms).is_none_or(|last_ms| now_ms - last_ms >= IDLE_MS);
-            // Make fetches wait for the check for a share group offset reset only when a new member joins. If they also waited after each
-            // idle period, a slow member with `fetch.max.wait.ms=0` would never get records.
+            // Only a new member makes fetches wait until the broker has checked whether the group's offsets were reset. If they also
+            // waited after each idle period, a slow member with `fetch.max.wait.ms=0` would never get records.
             active.awaits_reset_check |= is_new;
             if is_new || was_idle {
                 self.check_due.notify_one();

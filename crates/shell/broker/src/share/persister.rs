@@ -201,8 +201,8 @@ impl ShareContext {
         }
     }
 
-    /// The end offset of the current leader epoch. Used if the broker's principal has only CLUSTER_ACTION, which ListOffsets does not
-    /// accept.
+    /// Gets a partition's log end offset from its leader with OffsetForLeaderEpoch. Used if the broker's principal has only
+    /// CLUSTER_ACTION, which does not authorize ListOffsets.
     async fn log_end_offset(
         &self,
         leader: RemoteBroker,

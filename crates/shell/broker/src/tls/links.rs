@@ -97,7 +97,7 @@ impl LinkSecurity {
         encrypting.made_of != *wanted || encrypting.files != files(runtime, wanted)
     }
 
-    /// Switches to the certificates of `next`.
+    /// Replaces the TLS certificates for connections to other nodes with those of `next`.
     pub(super) fn replace(&self, next: &Self) {
         if let (Some(current), Some(next)) = (&self.encryption, &next.encryption) {
             current.store(next.load_full());

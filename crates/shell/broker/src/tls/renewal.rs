@@ -1,4 +1,4 @@
-//! Certificates that are renewed while the node runs: because a file has changed, or the configuration of a listener.
+//! Reloads TLS certificates while the node runs, when their files or a listener's configuration change.
 //!
 //! New certificates apply to new connections. Unusable ones are logged, and the previous ones stay. An inter-node listener is renewed
 //! together with this node's client settings for it, and only if that does not isolate the node ([`peers`]).
@@ -18,7 +18,7 @@ use super::peers::{self, PeerTls};
 use super::{Tls, files, of_listener};
 use crate::live_config::LiveConfig;
 
-/// The interval between checks of the store files.
+/// The interval at which the TLS key store and trust store files are checked for changes.
 pub(crate) const LOOK_EVERY: Duration = Duration::from_secs(10);
 
 /// The TLS configuration of each listener, by name.
@@ -40,7 +40,8 @@ fn link_to<'a>(config: &'a NodeConfig, name: &str) -> Option<&'a NodeLink> {
     }
 }
 
-/// Watches the configuration and the store files. `has_peers` returns whether the cluster has other nodes.
+/// Reloads the node's TLS configuration when its settings, key stores or trust stores change. `has_peers` returns whether the cluster has
+/// other nodes.
 pub(crate) async fn follow(
     runtime: Runtime,
     live: Arc<LiveConfig>,
@@ -91,7 +92,7 @@ pub(crate) async fn follow(
 }
 
 impl ActiveTls {
-    /// Loads the stores that `config` specifies for a listener name.
+    /// Loads the key stores and trust stores that `config` specifies for a listener name.
     fn load(runtime: &Runtime, config: &NodeConfig, name: &str) -> Result<Self, String> {
         Ok(Self {
             listener: of_listener(runtime, config, name)?.map(|tls| Arc::new(ArcSwap::from_pointee(tls))),

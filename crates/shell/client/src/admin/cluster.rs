@@ -286,7 +286,8 @@ impl Admin {
         .await
     }
 
-    /// Moves replicas between the log directories of their brokers: partition, broker, directory.
+    /// Moves replicas to other log directories on their brokers. Each entry of `moves` has the partition, the broker id and the target
+    /// directory.
     #[boxed]
     pub async fn alter_replica_log_dirs(
         &self,
@@ -323,7 +324,7 @@ impl Admin {
         results
     }
 
-    /// The error codes of a response, success left out.
+    /// Collects all nonzero error codes in a response.
     pub(super) fn codes_of(response: &impl Message) -> Vec<ErrorCode> {
         let mut codes = Vec::new();
         response.visit_error_codes(&mut |code| {

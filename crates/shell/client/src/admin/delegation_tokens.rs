@@ -106,7 +106,7 @@ impl Admin {
         check(response.error_code).map(|()| response.expiry_timestamp_ms)
     }
 
-    /// Lets a token expire after a period from now; -1 deletes it at once. Returns the new expiry time.
+    /// Sets a delegation token to expire after the given period; -1 deletes it immediately. Returns the new expiry time.
     ///
     /// # Errors
     /// As [`Admin::renew_delegation_token`].

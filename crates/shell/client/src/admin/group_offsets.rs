@@ -23,10 +23,11 @@ use crate::net::spread::by_topic;
 use headwater_link::Link;
 use headwater_runtime::Tick;
 
-/// The highest versions that use topic names. Later ones need topic ids, which the admin client may not know.
+/// The highest OffsetCommit version that uses topic names; `FETCH_BY_NAME` is the same for OffsetFetch. Later versions need topic ids,
+/// which the admin client may not know.
 const COMMIT_BY_NAME: i16 = 9;
 const FETCH_BY_NAME: i16 = 9;
-/// The first OffsetFetch versions that support fetching all partitions and `require_stable`, respectively.
+/// The first OffsetFetch version that can fetch the offsets of all partitions without listing their topics.
 const WITHOUT_TOPICS: i16 = 2;
 const REQUIRE_STABLE: i16 = 7;
 

@@ -115,8 +115,8 @@ impl Admin {
             .await
     }
 
-    /// One attempt of [`Admin::call`], for a caller with retries of its own. After a retriable error in the response, or from the
-    /// connection, the next call looks the target up again.
+    /// Sends a request like [`Admin::call`], but only once, for callers that do their own retries. After a retriable error in the
+    /// response or on the connection, the next call looks up the destination node again.
     ///
     /// # Errors
     /// A lost connection, a timeout, an unsupported version, a target that cannot be found.
@@ -210,7 +210,7 @@ impl Admin {
             .await
     }
 
-    /// Invalidates the cached target if the error suggests that it has moved.
+    /// Forgets which node serves `target`, such as a coordinator, if the error suggests that it has moved.
     fn invalidate_target_on_error<T>(&self, target: &Target, answer: Result<T>) -> Result<T> {
         if let Err(error) = &answer
             && error.retriable()

@@ -41,7 +41,7 @@ impl QuotaEntityType {
 /// A quota entity: a user, a client id, both, or an IP address. `None` is the default entity of its type.
 pub type QuotaEntity = BTreeMap<QuotaEntityType, Option<String>>;
 
-/// Quotas to set, such as `producer_byte_rate`, by their names. One without a value is removed.
+/// Quota changes, as pairs of a quota name, such as `producer_byte_rate`, and its new value. `None` removes the quota.
 pub type QuotaChanges = Vec<(String, Option<f64>)>;
 
 /// A filter on one component of an entity (`ClientQuotaFilterComponent`).

@@ -16,7 +16,8 @@ use super::{Admin, Each};
 use crate::error::{Error, Result, check_with};
 use crate::net::routing::Target;
 
-/// Brokers reject more iterations. Checking first limits how long hashing blocks the client's thread.
+/// The maximum SCRAM iteration count that brokers accept. The client checks it before hashing, which limits how long hashing blocks its
+/// thread.
 const MAX_ITERATIONS: i32 = 16_384;
 const SALT_BYTES: usize = 32;
 

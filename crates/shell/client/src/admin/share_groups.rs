@@ -1,5 +1,5 @@
-//! Share groups: described, and their start offsets listed, altered and deleted. [`Admin::list_groups`] with the type `share` lists
-//! them, and [`Admin::delete_groups`] deletes them.
+//! Admin operations that describe share groups, and that list, alter and delete their start offsets. To list the groups, use
+//! [`Admin::list_groups`] with the type `share`; to delete them, use [`Admin::delete_groups`].
 
 use headwater_base::TopicPartition;
 use headwater_macros::boxed;
@@ -26,11 +26,12 @@ use crate::net::together::together;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ShareOffset {
-    /// All records below this offset are finished.
+    /// The share-partition start offset. Delivery of all records below it is complete.
     pub start_offset: i64,
     /// The leader epoch that last wrote the state.
     pub leader_epoch: Option<i32>,
-    /// The number of offsets up to the log's end that are not finished. Kafka reports it from 4.2 on.
+    /// The share partition's lag: the number of offsets before the log end offset whose delivery is not complete. Kafka reports it since
+    /// 4.2.
     pub lag: Option<i64>,
 }
 
@@ -97,7 +98,8 @@ impl Admin {
         .await
     }
 
-    /// Sets start offsets of a share group that has no members, and discards its delivery state there. The group need not exist.
+    /// Sets the start offsets of a share group that has no members, and discards its delivery state for those partitions. The group need
+    /// not exist.
     ///
     /// # Errors
     /// A group-level error, such as NON_EMPTY_GROUP. Each partition has its own result.

@@ -1,4 +1,5 @@
-//! Streams groups (KIP-1071). The calls for consumer groups list and delete them, and read and change their offsets.
+//! Admin operations for streams groups (KIP-1071). To list or delete them, or to read or change their offsets, use the consumer group
+//! operations.
 
 use headwater_macros::boxed;
 use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
@@ -15,7 +16,7 @@ use crate::net::together::together;
 
 /// The member epoch with which a member leaves.
 const LEAVE_EPOCH: i32 = -1;
-/// The status of a topology description that the broker could not read.
+/// The status code with which a broker reports that it could not read a streams group's topology description.
 const DESCRIPTION_ERROR: i8 = 2;
 
 impl Admin {

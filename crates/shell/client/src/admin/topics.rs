@@ -32,7 +32,7 @@ pub struct NewTopic {
 }
 
 impl NewTopic {
-    /// A topic with the broker's defaults.
+    /// Describes a topic to create with the broker's default partition count, replication factor and configuration.
     #[must_use]
     pub fn new(name: &str) -> NewTopic {
         NewTopic { name: name.to_owned(), ..NewTopic::default() }

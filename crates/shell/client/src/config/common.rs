@@ -121,7 +121,7 @@ pub(super) fn bootstrap_addresses(loaded: &Loaded) -> Result<Vec<HostPort>> {
     }
 }
 
-/// `host:port` entries (`ClientUtils.parseAddresses`).
+/// Parses the `host:port` entries of the setting `key` (`ClientUtils.parseAddresses`).
 fn addresses(key: &str, entries: &[String]) -> Result<Vec<HostPort>> {
     let parse = |entry: &String| {
         let invalid = |_| {

@@ -98,7 +98,7 @@ impl Credentials {
         }
     }
 
-    /// The same credentials for this mechanism, regardless of `sasl.mechanism`.
+    /// Sets the SASL mechanism for these credentials, overriding `sasl.mechanism`.
     #[must_use]
     pub fn with_mechanism(mut self, mechanism: SaslMechanism) -> Credentials {
         self.mechanism = Some(mechanism);

@@ -130,7 +130,7 @@ impl Loaded {
         self.values.get(key).unwrap_or(&Value::Null)
     }
 
-    /// An integer setting; 0 if the role does not define it.
+    /// Returns the value of an integer setting; 0 if this kind of client has no such setting.
     #[must_use]
     pub fn integer(&self, key: &str) -> i64 {
         match self.value(key) {

@@ -225,7 +225,8 @@ mod tests {
 
     use super::*;
 
-    /// Resolves settings with all three providers, whose files are under `root`.
+    /// Resolves the variables in test settings with the file, directory and environment config providers. The providers' files are under
+    /// `root`.
     fn resolved(
         root: &Path,
         more: &[(&str, &str)],

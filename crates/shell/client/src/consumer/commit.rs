@@ -85,7 +85,7 @@ pub struct GroupMetadata {
 }
 
 impl GroupMetadata {
-    /// The identity of a member that is not a [`Consumer`], such as the member of a streams group.
+    /// Creates the group metadata for a group member that is not a [`Consumer`], such as a member of a streams group.
     #[must_use]
     pub fn new(group: &str, member_id: &str, generation: i32) -> GroupMetadata {
         GroupMetadata {
@@ -165,8 +165,8 @@ impl Core {
         self.membership.borrow().subscription.is_some()
     }
 
-    /// Commits with retries until the deadline, for at most `default.api.timeout.ms`. With `by_member` the commit is never sent as a
-    /// non-member's, even if the membership ends meanwhile.
+    /// Commits offsets, retrying until `deadline` but for at most `default.api.timeout.ms`. If `by_member` is set, the commit is never
+    /// sent without the member's identity, even if the consumer leaves the group meanwhile.
     #[boxed]
     pub(super) async fn commit(&self, offsets: Offsets, by_member: bool, deadline: Tick) -> Result<()> {
         self.commits.set(self.commits.get() + 1);

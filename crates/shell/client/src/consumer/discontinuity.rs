@@ -52,7 +52,8 @@ impl Consumer {
         self.core.state.borrow_mut().reports_discontinuities = true;
     }
 
-    /// Continues at [`Discontinuity::resume_at`]. It does nothing if the partition was moved or revoked since the report.
+    /// Resumes a partition whose position became invalid by seeking to [`Discontinuity::resume_at`]. Does nothing if there was another
+    /// seek or the partition was revoked since the discontinuity was reported.
     pub fn resume_after(&self, discontinuity: &Discontinuity) {
         if let Some(it) = self.core.state.borrow_mut().partitions.get_mut(&discontinuity.partition)
             && it.discontinuity() == Some(discontinuity)
@@ -85,7 +86,8 @@ impl Consumer {
         self.core.state.borrow().partitions.get(partition)?.log_position()
     }
 
-    /// Compares positions with their partitions' leaders, without reading. The partitions need not be assigned.
+    /// Asks each partition's leader whether the given consumer position is still valid in its log, without consuming records. The
+    /// partitions need not be assigned.
     #[boxed]
     pub async fn check_positions(
         &self,

@@ -8,8 +8,8 @@ use headwater_runtime::Tick;
 use super::{Batch, Consumer};
 use crate::error::Result;
 
-/// What [`Consumer::next_event`] returns. A rebalance continues only with the next call, so the program may await anything in
-/// between, for up to `max.poll.interval.ms`. Heartbeats go on meanwhile.
+/// An event returned by [`Consumer::next_event`]. After a rebalance event, the rebalance pauses until that method is called again, so the
+/// application can do async work for up to `max.poll.interval.ms`. Heartbeats continue meanwhile.
 #[derive(Debug)]
 pub enum ConsumerEvent {
     /// Records, as a poll returns them.

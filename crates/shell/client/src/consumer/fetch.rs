@@ -115,8 +115,8 @@ fn look(core: &Rc<Core>, busy: &Shared) {
     if !homeless.is_empty() {
         refresh(core, busy, homeless, old);
     }
-    // Skip brokers for which a partition's buffer is full. A fetch without that partition could long-poll on an idle one, and the
-    // buffer would be empty long before the response arrives.
+    // Do not fetch from a broker while one of its partitions has a full buffer. A fetch that omits that partition could long-poll on an
+    // idle partition, and the full buffer would run empty long before the response arrives.
     by_node.retain(|node, _| !supplied.contains(node));
     for (node, wanted) in by_node {
         if busy.borrow_mut().fetching.insert(node) {

@@ -71,7 +71,7 @@ struct Core {
     /// Whether the consumer has returned records to the application since it last yielded to its background tasks.
     gave: Cell<bool>,
     next_commit: Cell<Tick>,
-    /// The number of waiting polls.
+    /// The number of `poll` calls that are currently waiting.
     polls: Cell<u32>,
     /// The number of commits started.
     commits: Cell<u64>,
@@ -230,7 +230,8 @@ impl Consumer {
         Ok(self.wait(deadline, false, is_done).await?.into_records())
     }
 
-    /// The loop of all polls. With `reports_events` it also returns at each step of a rebalance.
+    /// Waits for the next poll result; all of the consumer's poll methods use this loop. With `reports_events`, it also returns at each
+    /// step of a rebalance.
     async fn wait(
         &self,
         deadline: Tick,

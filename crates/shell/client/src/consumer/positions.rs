@@ -22,7 +22,7 @@ use crate::position::LogPosition;
 /// Partitions with the value of their seek counter at the start of an offset lookup, so that a later seek invalidates the result.
 type Versioned = BTreeMap<TopicPartition, u64>;
 
-/// Makes one attempt to resolve missing or unvalidated positions. Returns whether there were any.
+/// Makes one attempt to initialize, reset or validate the fetch positions that need it. Returns whether any did.
 pub(super) async fn resolve(core: &Rc<Core>) -> bool {
     let (mut committed, mut resets, mut checks) = (Versioned::new(), Vec::new(), Vec::new());
     {
@@ -249,7 +249,8 @@ impl Core {
         }
     }
 
-    /// Sends OffsetForLeaderEpoch. `epochs` has the epoch to look up and the leader's current one; a result is an epoch and its end offset.
+    /// Sends OffsetForLeaderEpoch requests. For each partition, `epochs` holds the leader epoch to look up and the current leader epoch.
+    /// Each result is a leader epoch and its end offset.
     pub(super) async fn epoch_end_offsets(
         &self,
         epochs: Vec<(TopicPartition, (i32, i32))>,
@@ -281,7 +282,7 @@ impl Core {
         ends.into_iter().collect()
     }
 
-    /// The group's committed offsets.
+    /// Fetches the group's committed offsets for these partitions.
     pub(super) async fn committed(
         &self,
         partitions: &[TopicPartition],

@@ -14,7 +14,7 @@ use crate::position::Discontinuity;
 /// One partition's data from a fetch response.
 pub(super) type Fetched = BatchReader<Arc<Vec<u8>>>;
 
-/// The prefetch limit: buffered fetch responses per partition.
+/// The maximum number of prefetched responses that the consumer buffers per partition.
 pub(super) const AHEAD: usize = 2;
 
 /// The consumer's position in a partition.
@@ -31,14 +31,15 @@ pub(super) struct Position {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DeferredWork {
     Nothing,
-    /// The partition is not fetched yet, but its position is still looked up, because the application has requested it.
+    /// Only fetching is deferred. The partition's position is still looked up, because the application has requested it.
     Fetches,
     /// Defers the partition's position lookup as well as its fetches, because the lookup fails without a committed offset or a reset
     /// policy.
     Everything,
 }
 
-/// Whether a position is valid. It is always `Intact` unless the consumer reports discontinuities.
+/// Whether the consumer's position still matches the partition's log, which may have been truncated or recreated. Always `Intact` unless
+/// the application asked for such discontinuities to be reported.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Continuity {
     Intact,

@@ -16,7 +16,7 @@ use super::{Consumer, Core};
 use crate::error::Result;
 use crate::machine::decode::StoredRecord;
 
-/// The longest wait for records before the stream runs the rebalance steps again.
+/// The maximum time that the record stream waits for records before it checks again for rebalance work.
 const LOOK: Duration = Duration::from_secs(1);
 
 /// A record without a lifetime, like [`OwnedRecord`], that shares the response buffer with the other records of its fetch. Nothing is
@@ -102,7 +102,7 @@ impl SharedRecord {
     }
 }
 
-/// The endless stream of [`Consumer::stream`] and [`Consumer::into_stream`]. It ends when the consumer is closed.
+/// The stream of records returned by [`Consumer::stream`] and [`Consumer::into_stream`]. It ends only when the consumer is closed.
 ///
 /// The position advances with each returned record and never beyond it, so a pending read or the stream itself may be dropped at any
 /// time. [`Consumer::commit`] covers the returned records; auto-commit does once the next record is requested. An error does not end

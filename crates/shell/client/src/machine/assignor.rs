@@ -167,7 +167,7 @@ fn by_topic(partitions: &[TopicPartition]) -> BTreeMap<String, Vec<i32>> {
     topics
 }
 
-/// `StickyAssignor`'s own data: an array of topics with their partitions, and the generation.
+/// Encodes the subscription user data of `StickyAssignor`: the owned partitions by topic, and the generation.
 fn sticky_data(owned: &[TopicPartition], generation: i32) -> Vec<u8> {
     let mut writer = Writer::new();
     let topics = by_topic(owned);
@@ -281,8 +281,8 @@ fn claims<'a>(members: &[&'a Member]) -> BTreeMap<&'a TopicPartition, Vec<usize>
     claims.into_iter().map(|(key, (_, owners))| (key, owners)).collect()
 }
 
-/// Members keep their partitions, and unowned ones go to the least loaded members. Then partitions move from more to less loaded
-/// members while that improves the balance.
+/// Computes a sticky assignment. Members keep their partitions, and unowned ones go to the least loaded members. Partitions then move
+/// from more loaded to less loaded members for as long as that improves the balance.
 fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shares) {
     let mut free: BTreeSet<TopicPartition> =
         topics.iter().flat_map(|(topic, count)| (0..*count).map(|index| at(topic, index))).collect();
@@ -338,7 +338,8 @@ fn improvement(
     by_size.into_iter().find_map(|from| shortest_move_chain(from, shares, kept, readers, reach))
 }
 
-/// The shortest chain of moves that shifts one partition of load from `from` to a member with at least two fewer.
+/// Finds the shortest sequence of partition moves between members whose net effect is that member `from` has one partition less, and a
+/// member that had at least two fewer partitions has one more.
 fn shortest_move_chain(
     from: usize,
     shares: &[BTreeSet<TopicPartition>],

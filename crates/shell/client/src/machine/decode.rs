@@ -21,13 +21,13 @@ const MAX_BATCH: usize = 1 << 30;
 pub struct BatchInfo {
     /// The first offset of the batch as it was written; compaction may have removed that record.
     pub base_offset: i64,
-    /// The last offset of the batch as it was written.
+    /// The last offset in the batch header. It does not change if compaction removes the batch's last record.
     pub last_offset: i64,
     /// The id of an idempotent or transactional producer, otherwise -1.
     pub producer_id: i64,
     /// The epoch of an idempotent or transactional producer, otherwise -1.
     pub producer_epoch: i16,
-    /// The sequence number of the first record, otherwise -1.
+    /// The sequence number of the batch's first record; -1 if it has none.
     pub base_sequence: i32,
     /// Whether the batch is part of a transaction.
     pub is_transactional: bool,
@@ -45,7 +45,8 @@ pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
     /// Wraps this buffer, which holds the uncompressed records of `batch`, in the shared reference that each decoded record keeps.
     fn into_source(self, batch: &BatchView<'_>) -> Self::Source;
 
-    /// Stores the topic id in a source before records share it. Does nothing for source types without a topic id.
+    /// Stores the topic id in a batch's shared buffer handle, before the decoded records get their copies of it. Does nothing for handle
+    /// types that keep no topic id.
     fn set_topic_id(_source: &mut Self::Source, _topic_id: Uuid) {}
 }
 
@@ -185,7 +186,7 @@ impl<B: Buffer> BatchReader<B> {
         self.last_epoch
     }
 
-    /// Takes up to `most` records. Fewer come only at the end.
+    /// Decodes up to `most` records and appends them to `out`. Appends fewer only if the fetched data has no more.
     ///
     /// # Errors
     /// A damaged batch; the position stays before it.

@@ -46,7 +46,7 @@ pub struct Asked {
 }
 
 impl FetchSession {
-    /// The next request, for exactly the `wanted` partitions.
+    /// Builds the next Fetch request's changes to the fetch session, so that the session contains exactly the `wanted` partitions.
     pub fn ask(&mut self, wanted: BTreeMap<Key, Wanted>) -> Asked {
         let (mut named, mut forgotten) = (Vec::new(), Vec::new());
         for (key, now) in &wanted {

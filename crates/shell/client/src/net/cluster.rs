@@ -24,7 +24,8 @@ use crate::machine::metadata::Metadata;
 use headwater_link::{Destination, Encryption, Link, LinkConfig, LinkErrorKind, Security, Versions};
 use headwater_tls::Connector;
 
-/// A connection's key: the broker id, −1 minus the index of a bootstrap server, or `i32::MAX` minus the id of a coordinator.
+/// Identifies a connection in the pool. It is the broker id for an ordinary connection, `-1 - index` for a bootstrap server, and
+/// `i32::MAX - id` for a broker in its role as coordinator.
 pub(crate) type NodeKey = i32;
 
 /// Returns the connection pool key for a broker in its role as coordinator, so that coordinator requests get a separate connection.
@@ -156,7 +157,8 @@ impl Cluster {
         self.connection(if own { as_coordinator(node) } else { node }, deadline).await
     }
 
-    /// An open or opening connection to the node, or the end of its reconnect back-off.
+    /// Returns a connection to the node, which may still be connecting. During the reconnect back-off, the inner `Err` gives the time at
+    /// which it ends.
     fn link(&self, node: NodeKey) -> Result<std::result::Result<Link, Tick>> {
         if self.is_closed() {
             return Err(Error::closed());
@@ -347,8 +349,8 @@ impl Cluster {
         const CONTROLLERS: i8 = 2;
         let controllers = self.config().controllers;
         if !controllers {
-            // Check that the node supports Metadata, to reject a node that is not a broker. The Java client detects that by sending
-            // Metadata first.
+            // Reject a node that does not support the Metadata API, because it is not a broker. The Java client detects this by sending a
+            // Metadata request first.
             link.ready().await?.pick(ApiKey::Metadata, 0, i16::MAX)?;
         }
         let lowest = if request.include_fenced_brokers { 2 } else { i16::from(controllers) };

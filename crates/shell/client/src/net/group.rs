@@ -1,4 +1,4 @@
-//! The requests of the classic group protocol, each in one attempt.
+//! Sends the requests of the classic group protocol, without retries.
 
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
@@ -13,7 +13,8 @@ use super::cluster::Cluster;
 use super::routing::Target;
 use crate::error::{Error, Result, check};
 
-/// Added to the rebalance timeout, for which the coordinator may hold a request.
+/// The margin added to the rebalance timeout to get the request timeout, because the coordinator may delay its response for the whole
+/// rebalance timeout.
 const REBALANCE_SLACK_MS: u64 = 5_000;
 /// The first version of JoinGroup with static members.
 const JOIN_WITH_INSTANCE: i16 = 5;
@@ -65,7 +66,8 @@ impl Cluster {
         check(self.exchange(&link, version, &request, deadline).await?.error_code)
     }
 
-    /// A request that waits for the other members, and so may take longer than `request.timeout.ms`.
+    /// Sends a rebalance request to the group coordinator. The response waits for the other members, so it may take longer than
+    /// `request.timeout.ms`.
     async fn rebalance_request<R: Request>(
         &self,
         group: &str,

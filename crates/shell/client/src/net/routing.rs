@@ -64,7 +64,7 @@ impl Cluster {
         connection
     }
 
-    /// Invalidates the cached node of a target that did not respond or no longer has the role.
+    /// Forgets which node is the controller, leader or coordinator for `target`, after that node did not respond or lost the role.
     pub(crate) fn lost(&self, target: &Target) {
         match target {
             Target::Any if !self.config().controllers => {}
@@ -88,7 +88,7 @@ impl Cluster {
         Ok(response.controller_id)
     }
 
-    /// The leader of a partition; an unknown topic or partition is an error that may be tried again.
+    /// Looks up the leader of a partition. An unknown topic or partition gives a retriable error.
     pub(crate) async fn leader(&self, topic: &str, index: i32, deadline: Tick) -> Result<i32> {
         let known = self.known_leader(topic, index);
         if let Some(node) = known {

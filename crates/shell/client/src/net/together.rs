@@ -4,7 +4,7 @@ use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::task::Poll;
 
-/// The concurrency limit, which avoids holding a whole cluster's responses in memory.
+/// The maximum number of concurrent requests. It avoids holding the responses for a whole cluster in memory at once.
 const AT_ONCE: usize = 64;
 
 /// Runs futures concurrently and returns their outputs in order.

@@ -27,7 +27,8 @@ impl BulkCompletion {
             (Ok(last), Ok((offset, timestamp))) if offset >= last.offset => {
                 (last.offset, last.timestamp) = (offset, timestamp);
             }
-            // Mark the error as possibly written, because other records that were enqueued together may have succeeded.
+            // Fail the whole bulk send, but flag in the error that records may have been written, because others in it may have
+            // succeeded.
             (Ok(_), Err(error)) => *outcome = Err(error.with_written(true)),
             _ => {}
         }
@@ -36,7 +37,8 @@ impl BulkCompletion {
 
 impl Drop for BulkCompletion {
     fn drop(&mut self) {
-        // Records without a result mean that the producer was dropped. Send nothing then, so that the delivery fails as closed.
+        // Send the combined result only if every record has one. Otherwise the producer was dropped, and sending nothing makes the
+        // delivery fail with a closed-client error.
         if let Some(sender) = self.sender.take().filter(|_| self.unsettled.get() == 0) {
             let _ = sender.send(self.outcome.replace(Err(Error::closed())));
         }

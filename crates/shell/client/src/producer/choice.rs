@@ -16,7 +16,8 @@ use crate::machine::metadata::Topic;
 struct TopicState {
     /// The sticky partition for records without a key, and the bytes appended to it.
     sticky: Option<(i32, usize)>,
-    /// Partitions with their cumulative weights; `None` if the weights are equal.
+    /// The partitions and their cumulative weights, for the adaptive partitioner's weighted random choice; `None` if all weights are
+    /// equal.
     loads: Option<Vec<(i32, u64)>>,
     turn: u32,
 }

@@ -61,7 +61,7 @@ pub struct Record {
 }
 
 impl Record {
-    /// A record without key.
+    /// Creates a record without a key.
     #[must_use]
     pub fn new(topic: &str, value: impl Into<Vec<u8>>) -> Record {
         Record { topic: topic.to_owned(), value: Some(value.into()), ..Record::default() }

@@ -25,7 +25,8 @@ use headwater_link::{Answer, Link};
 const BY_NAME: i16 = 12;
 /// The delay between metadata refreshes, and after a failed connection attempt.
 const METADATA_PAUSE_MS: u64 = 50;
-/// The maximum delay before a retry at a hinted new leader, which may learn of its election slightly after the old one.
+/// The maximum delay before a batch is retried at the new leader named in an error response (KIP-951). That broker may learn of its
+/// election slightly later than the old leader did.
 const NEW_LEADER_PAUSE_MS: u64 = 20;
 
 /// The sender's connections and background requests in flight.
@@ -400,8 +401,8 @@ fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
         let outcome = match answers.remove(&(sent.topic.clone(), sent.partition)) {
             Some(answer) => outcome_of(core, sent, answer),
             None => {
-                // Invalidate the cached leader of a partition that is missing from the response. If the topic was recreated meanwhile,
-                // the response has a topic id that is no longer cached.
+                // The partition is missing from the response, so invalidate its cached leader. This happens if the topic was recreated
+                // meanwhile: the response then has a topic id that is no longer cached.
                 core.cluster.lost(&Target::Leader(sent.topic.clone(), sent.partition));
                 Outcome::Lost(Error::new(ErrorKind::Disconnected, "the response does not name the partition"))
             }

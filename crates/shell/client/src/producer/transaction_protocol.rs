@@ -48,7 +48,7 @@ impl TransactionProtocol {
         self.since(5)
     }
 
-    /// The TxnOffsetCommit versions of this protocol.
+    /// Returns the TxnOffsetCommit versions that this version of the transaction protocol uses.
     pub(super) fn commit_offsets(self) -> RangeInclusive<i16> {
         self.since(5)
     }

@@ -76,8 +76,8 @@ impl TransactionState {
         self.protocol.get()
     }
 
-    /// Converts the error of a rejected batch or offset commit. With KIP-890 a stale epoch only ends the transaction, because only the
-    /// transaction coordinator knows whether the producer is also fenced.
+    /// Converts the error of a rejected batch or offset commit. With KIP-890, a stale producer epoch becomes an abortable error, because
+    /// only the transaction coordinator knows whether the producer is also fenced.
     pub(super) fn refused(&self, error: Error) -> Error {
         if self.protocol() == TransactionProtocol::Second { abortable(error) } else { error }
     }
@@ -181,7 +181,7 @@ impl Core {
         self.machine.borrow_mut().set_identity(identity);
     }
 
-    /// Prepares the next transaction: finishes a pending abort and selects the protocol.
+    /// Prepares the next transaction: finishes a pending abort, and selects the version of the transaction protocol.
     #[boxed]
     pub(super) async fn prepare(&self) -> Result<()> {
         let state = self.transaction()?;
@@ -283,7 +283,8 @@ impl Core {
         }
     }
 
-    /// Leaves no transaction open at the coordinator, and gets a new epoch if the producer needs one. Can be repeated after any failure.
+    /// Aborts any transaction that this producer has open at the coordinator, and gets a new producer epoch if needed. Safe to retry
+    /// after any failure.
     ///
     /// Prefers EndTxn, whose retries the coordinator recognizes from its log. InitProducerId is the last resort, because it can fence
     /// this producer: the coordinator aborts an open transaction in a new epoch, and forgets the previous epoch when it restarts or
@@ -317,7 +318,8 @@ impl Core {
         self.initialize(Some(state.identity())).await
     }
 
-    /// Returns the ready partitions that the transaction may write to, and starts adding the others.
+    /// Filters the partitions with batches ready to send, keeping those that the transaction may already write to. Starts an
+    /// AddPartitionsToTxn request for the others.
     pub(super) fn added(self: &Rc<Self>, ready: Vec<Ready>) -> Vec<Ready> {
         let Some(state) = &self.transaction else { return ready };
         if state.protocol() == TransactionProtocol::Second {

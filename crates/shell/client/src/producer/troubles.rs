@@ -46,7 +46,8 @@ impl LastErrors {
         }
     }
 
-    /// The error that prevents sending to this leader, or with `None`, finding the leader.
+    /// Returns the error that currently prevents sending to the broker `leader`. If `leader` is `None`, returns the error that prevents
+    /// discovering the leader.
     pub(super) fn of(&self, leader: Option<i32>) -> Option<&Error> {
         let leader = match leader {
             Some(leader) => self.nodes.get(&leader),

@@ -26,7 +26,7 @@ pub enum AcknowledgementMode {
     Explicit,
 }
 
-/// How exact `max.poll.records` is (`share.acquire.mode`).
+/// Whether `max.poll.records` is a strict limit, or may be exceeded to finish a record batch (`share.acquire.mode`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AcquireMode {
     /// The broker rounds `max.poll.records` up to the end of a record batch.

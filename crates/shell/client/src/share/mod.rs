@@ -54,7 +54,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::machine::share::{Acknowledgements, Run, ShareMember, kind};
 use crate::net::cluster::Cluster;
 
-/// How often a waiting poll looks at brokers that were backing off.
+/// How often a waiting poll checks whether a broker's retry back-off has ended.
 const POLL_TICK: Duration = Duration::from_millis(100);
 
 /// A member of a share group. It belongs to the core on which it was made. If it is dropped, it closes in the background.
@@ -155,8 +155,8 @@ impl ShareConsumer {
         named.collect()
     }
 
-    /// Sends the acknowledgements of the last poll, and waits up to `timeout` for new records. Their results are not awaited:
-    /// see [`ShareConsumer::commit`]. Dropping the future loses nothing.
+    /// Sends the acknowledgements for the previous poll's records, and waits up to `timeout` for new records. To wait for the
+    /// acknowledgement results, use [`ShareConsumer::commit`]. Dropping the future loses nothing.
     ///
     /// # Errors
     /// [`ErrorKind::IllegalState`] without a subscription, or in explicit mode if a record of the last poll is not acknowledged;
@@ -197,7 +197,7 @@ impl ShareConsumer {
         self.core.first_failure()
     }
 
-    /// Restarts the locks of the last poll's records that are not acknowledged yet. Call it while processing takes longer than
+    /// Renews the acquisition locks of the last poll's unacknowledged records. Call it periodically if processing takes longer than
     /// [`ShareRecords::lock_duration`]. It also sends the acknowledgements made so far.
     ///
     /// # Errors

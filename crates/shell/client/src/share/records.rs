@@ -78,7 +78,7 @@ impl ShareRecords {
         self.acquired.slots.len()
     }
 
-    /// Whether the poll timed out.
+    /// Whether the poll returned no records, which means that it timed out.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.acquired.slots.is_empty()

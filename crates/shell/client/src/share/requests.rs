@@ -1,4 +1,4 @@
-//! ShareFetch and ShareAcknowledge: sending them, and taking their responses.
+//! Sends the share consumer's ShareFetch and ShareAcknowledge requests, and handles their responses.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,7 +64,7 @@ pub(super) struct Node {
     failures: u32,
 }
 
-/// The contents of a response without a top-level error.
+/// The acknowledgement results and acquired records from a share consumer's response that has no top-level error.
 #[derive(Default)]
 struct Outcome {
     acknowledge_results: BTreeMap<TopicIdPartition, ErrorCode>,

@@ -47,15 +47,15 @@ impl BaseConfig {
         self
     }
 
-    /// The same configuration with OAUTHBEARER and this provider's tokens. It applies if `security.protocol` has SASL, and until a
-    /// builder sets credentials or a `sasl.*` property.
+    /// Enables OAUTHBEARER authentication with tokens from `provider`. This takes effect only if `security.protocol` uses SASL, and is
+    /// overridden if a client builder sets credentials or a `sasl.*` property.
     #[must_use]
     pub fn token_provider(mut self, provider: impl TokenProvider) -> BaseConfig {
         self.options.settings.set_token_provider(Box::new(provider));
         self
     }
 
-    /// The same configuration for clients on this thread.
+    /// Makes the clients that are built from this configuration run on `thread`.
     #[must_use]
     pub fn thread(mut self, thread: &ClientThread) -> BaseConfig {
         self.options.thread = Some(thread.clone());
@@ -127,7 +127,7 @@ impl BaseConfig {
         Ok(Producer::new(runtime, config))
     }
 
-    /// A [`TransactionalProducer`]; `overrides` must have `transactional.id`.
+    /// Creates a [`TransactionalProducer`]. `overrides` must contain `transactional.id`.
     ///
     /// # Errors
     /// As [`TransactionalProducer::from_properties`].

@@ -69,8 +69,8 @@ impl ConsumerBuilder {
         }
     }
 
-    /// Only the program commits, with [`SharedConsumer::commit`] or [`SharedConsumer::commit_record`]
-    /// (`enable.auto.commit=false`).
+    /// Disables auto-commit (`enable.auto.commit=false`). The application must commit with [`SharedConsumer::commit`] or
+    /// [`SharedConsumer::commit_record`].
     pub fn commit_by_hand(self) -> ConsumerBuilder {
         self.set("enable.auto.commit", false)
     }
@@ -415,7 +415,8 @@ impl SharedConsumer {
         self.consumer.ask("committed", async move |consumer| consumer.committed(&partitions).await).await?
     }
 
-    /// The distance from the program's next record to the end offset for this isolation level; `None` until both are known.
+    /// Returns a partition's lag: its end offset for the consumer's isolation level, minus the offset of the application's next record.
+    /// `None` until both are known.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -464,8 +465,9 @@ impl SharedConsumer {
         self.consumer.ask("counters", async move |consumer| consumer.counters()).await
     }
 
-    /// Runs code with the underlying [`Consumer`] on the client's thread, for operations that have no method here. Its positions are
-    /// those of the program: records that were polled and not taken are fetched again.
+    /// Runs code with the underlying [`Consumer`] on the client's thread, for operations that have no method here. The consumer's
+    /// positions reflect only the records that the application has received; records that were buffered but not yet received are fetched
+    /// again.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.

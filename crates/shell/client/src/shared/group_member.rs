@@ -190,7 +190,7 @@ impl GroupMember {
         GroupMemberBuilder::new(Options::new(bootstrap_servers), group, protocol_type)
     }
 
-    /// Joins if that is due, and waits for the next event. Dropping the future loses no event.
+    /// Joins or rejoins the group if necessary, and waits for the next group event. Dropping the future loses no event.
     ///
     /// # Errors
     /// The coordinator's error, such as a missing permission or a protocol that the other members do not support. The next call

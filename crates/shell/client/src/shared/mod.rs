@@ -101,7 +101,7 @@ impl fmt::Debug for ClientThread {
 static COMMON: Mutex<Option<ClientThread>> = Mutex::new(None);
 
 impl ClientThread {
-    /// The thread that all clients of the process share, unless they are given another.
+    /// Returns the process-wide default client thread, which runs every client that is not given its own thread.
     ///
     /// # Errors
     /// [`ErrorKind::IllegalState`] if the thread cannot be started.
@@ -123,7 +123,7 @@ impl ClientThread {
         ClientThread { jobs }
     }
 
-    /// Starts a thread of this name.
+    /// Starts a background thread with the given name, on which Kafka clients run.
     ///
     /// # Errors
     /// The thread cannot be started.
@@ -133,7 +133,7 @@ impl ClientThread {
         Ok(ClientThread { jobs })
     }
 
-    /// Runs `work` on the thread and returns its result. Dropping the future does not cancel the work.
+    /// Runs `work` on the client's background thread and returns its result. Dropping the future does not cancel the work.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the thread has ended.
@@ -154,7 +154,7 @@ impl ClientThread {
         receiver.await.map_err(|_| Error::closed())
     }
 
-    /// Spawns a task on the thread without waiting. Fails if the queue is full.
+    /// Spawns a task on the client's background thread without waiting. Fails if that thread's job queue is full.
     fn begin<F: Future<Output = ()> + 'static>(
         &self,
         task: impl FnOnce(Runtime) -> F + Send + 'static,

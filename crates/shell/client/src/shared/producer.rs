@@ -123,7 +123,8 @@ impl DeliverySender {
         (DeliverySender(sender), SharedDelivery(receiver))
     }
 
-    /// Returns one callback for a completed send and one for a failure to enqueue. Only one of them is called.
+    /// Creates two callbacks that report a record's result to its sender: one for when the send completes, and one for when the record
+    /// cannot be enqueued. Only one of them is called.
     pub(super) fn told(self) -> (impl FnOnce(Result<RecordMetadata>) + 'static, impl FnOnce(Error)) {
         let settled = Rc::new(Cell::new(Some(self.0)));
         let refused = Rc::clone(&settled);
@@ -346,7 +347,7 @@ impl SharedProducer {
     }
 }
 
-/// A guard that removes a topic's queue if its receiver never reached the client thread.
+/// A drop guard that removes a topic's new send queue if the queue's receiving end was never handed to the client thread.
 struct QueueGuard<'a> {
     producer: &'a SharedProducer,
     topic: &'a str,
@@ -422,7 +423,7 @@ mod tests {
         value
     }
 
-    /// A producer whose bootstrap address has no listener.
+    /// Creates a test producer that cannot connect, because nothing listens on its bootstrap address.
     fn alone(thread: &ClientThread) -> SharedProducer {
         let given = properties([("bootstrap.servers", "127.0.0.1:1"), ("max.block.ms", "80")]);
         SharedProducer::from_properties(thread, &given).unwrap()

@@ -67,7 +67,7 @@ impl ConsumerRecord {
         String::from_utf8_lossy(self.value.as_deref().unwrap_or_default())
     }
 
-    /// The last header of this name.
+    /// Returns the value of the record's last header with this name.
     #[must_use]
     pub fn header(&self, name: &str) -> Option<&[u8]> {
         self.headers.iter().rev().find(|(key, _)| key == name)?.1.as_deref()

@@ -48,8 +48,8 @@ impl<T: 'static> Remote<T> {
         Ok(Remote { jobs, _thread: thread.clone() })
     }
 
-    /// Runs `work` with the client, inside of the caller's span, and gives its result. Dropping the future drops the work at
-    /// its next `await`.
+    /// Runs `work` on the client's thread, within the caller's tracing span, and returns its result. Dropping the returned future cancels
+    /// the work at its next `await`.
     pub(super) fn ask<R, F, W>(
         &self,
         operation: &'static str,

@@ -29,7 +29,7 @@ impl Options {
     }
 }
 
-/// Settings that every client has, for a builder with a field `options`.
+/// Generates the builder methods for the settings that every client has. The builder must have a field named `options`.
 macro_rules! common_settings {
     ($builder:ident) => {
         impl $builder {
@@ -61,7 +61,7 @@ macro_rules! common_settings {
                 self
             }
 
-            /// A thread for this client; without it all clients of the process share one.
+            /// Sets the background thread that runs this client. By default, all clients in the process share one thread.
             pub fn thread(mut self, thread: &$crate::shared::ClientThread) -> $builder {
                 self.options.thread = Some(thread.clone());
                 self

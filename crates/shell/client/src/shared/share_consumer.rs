@@ -10,7 +10,7 @@ use super::settings::{Options, common_settings, warn};
 use crate::error::Result;
 use crate::share::{AcknowledgementMode, AcquireMode, ShareConsumer, ShareConsumerConfig, ShareRecords};
 
-/// Settings of a [`SharedShareConsumer`]; the others have Kafka's defaults.
+/// Builds a [`SharedShareConsumer`]. Settings that are not set have Kafka's defaults.
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the consumer"]
 pub struct ShareConsumerBuilder {
@@ -29,7 +29,8 @@ impl ShareConsumerBuilder {
         self.set("share.acknowledgement.mode", name)
     }
 
-    /// Whether `max.poll.records` is exact (`share.acquire.mode`).
+    /// Sets `share.acquire.mode`, which determines whether `max.poll.records` is a strict limit or may be exceeded to acquire whole
+    /// batches.
     pub fn acquire_mode(self, mode: AcquireMode) -> Self {
         let name = match mode {
             AcquireMode::BatchOptimized => "batch_optimized",
@@ -38,7 +39,7 @@ impl ShareConsumerBuilder {
         self.set("share.acquire.mode", name)
     }
 
-    /// How many records a poll locks (`max.poll.records`).
+    /// Sets how many records one poll acquires (`max.poll.records`).
     pub fn max_poll_records(self, records: usize) -> Self {
         self.set("max.poll.records", records)
     }
@@ -77,7 +78,7 @@ impl fmt::Debug for SharedShareConsumer {
 }
 
 impl SharedShareConsumer {
-    /// Settings for a member of the share group `group`, in the cluster of these brokers (`host:port`, several with commas).
+    /// Returns a builder for a member of the share group `group`. The bootstrap servers are a comma-separated list of `host:port`.
     pub fn builder(bootstrap_servers: &str, group: &str) -> ShareConsumerBuilder {
         ShareConsumerBuilder { options: Options::new(bootstrap_servers) }.set("group.id", group)
     }
@@ -111,7 +112,7 @@ impl SharedShareConsumer {
         self.consumer.ask("commit", async move |consumer| consumer.commit().await).await?
     }
 
-    /// Restarts the locks of the last poll's records that are not acknowledged yet.
+    /// Renews the acquisition locks of the records from the last poll that are not acknowledged yet.
     ///
     /// # Errors
     /// As [`ShareConsumer::renew`].

@@ -42,7 +42,8 @@ enum Step {
     Abort(Done),
 }
 
-/// A request to begin a transaction. The transaction is aborted if `steps` closes without a commit.
+/// A request to the client thread to begin a transaction. The transaction's operations arrive on the channel `steps`, and it is aborted
+/// if that channel closes without a commit.
 struct Begin {
     steps: mpsc::Receiver<Step>,
     begun: Done,
@@ -52,7 +53,7 @@ struct Begin {
 /// `transactional.id` fences it.
 pub struct SharedTransactionalProducer {
     begins: mpsc::Sender<Begin>,
-    /// The sender is dropped when the producer has closed.
+    /// Completes when the producer has closed, which drops the sending end of this channel.
     closed: oneshot::Receiver<()>,
     /// Keeps the client thread alive.
     _thread: ClientThread,
@@ -137,8 +138,8 @@ impl SharedTransaction<'_> {
         self.enqueue(record).await?.await
     }
 
-    /// Enqueues a record, waiting only while the queue is full. The delivery reports the result and may be dropped, because `commit`
-    /// waits for all records.
+    /// Enqueues a record in the transaction, waiting only if the queue is full. The returned handle reports the delivery result. It need
+    /// not be awaited, because `commit` waits for all records.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`]. The record is not sent.
@@ -195,7 +196,7 @@ impl SharedTransaction<'_> {
     }
 }
 
-/// The task that owns the producer.
+/// The background task that owns the transactional producer and runs the callers' transactions one at a time.
 async fn serve(mut producer: TransactionalProducer, mut begins: mpsc::Receiver<Begin>) {
     while let Some(Begin { steps, begun }) = begins.recv().await {
         match producer.begin().await {

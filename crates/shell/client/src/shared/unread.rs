@@ -57,14 +57,15 @@ impl Unread {
         state.other.take().unwrap_or_else(|| Ok(ConsumerEvent::Records(std::mem::take(&mut state.records))))
     }
 
-    /// Takes the next buffered record, if any. An event that the application no longer waits for is discarded.
+    /// Takes the next buffered record, if any. A buffered error is returned instead; any other buffered event is discarded, because the
+    /// application no longer waits for it.
     pub(super) fn take_record(&self) -> Result<Option<SharedRecord>> {
         let mut state = self.lock();
         state.other.take().transpose()?;
         Ok(state.records.pop_front())
     }
 
-    /// Moves positions back to the first record that the program has not taken.
+    /// Rewinds each partition's entry in `positions` to its first buffered record that the application has not yet received.
     pub(super) fn hold_back(&self, positions: &mut Offsets) {
         for (partition, offset) in self.lock().records.first_offsets() {
             if let Some(position) = positions.get_mut(&partition) {

@@ -29,7 +29,7 @@ impl<'a> Field<'a> {
     }
 }
 
-/// An error of an asynchronous format.
+/// An error from an asynchronous serializer or deserializer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FormatError {
     /// The data does not fit the format. Another attempt would fail too.
@@ -99,8 +99,8 @@ impl<T, F: Deserializer<T> + Sync> AsyncDeserializer<T> for Immediate<F> {
     }
 }
 
-/// A [`TypedTopic`](super::TypedTopic) whose formats can wait. It makes records for any producer and reads those of any
-/// [`Batch`](crate::Batch), on any thread.
+/// A [`TypedTopic`](super::TypedTopic) with asynchronous serializers and deserializers. It builds records for any producer and decodes
+/// the records of any [`Batch`](crate::Batch), on any thread.
 #[derive(Clone, Debug)]
 pub struct AsyncTopic<KeyFormat, ValueFormat> {
     name: Arc<str>,
@@ -133,7 +133,8 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
         self.record_of(Some(key), Some(value), Headers::new()).await
     }
 
-    /// A record with these headers and those that the formats add. Without a value it is a tombstone.
+    /// Serializes a key and a value into a record, with `headers` and any headers that the serializers add. A `None` value makes a
+    /// tombstone.
     ///
     /// # Errors
     /// [`ErrorKind::Serialization`] if the key or the value does not fit, or the error of [`FormatError::Failed`].

@@ -53,7 +53,7 @@ impl Deserializer<Vec<u8>> for Bytes {
     }
 }
 
-/// Text in UTF-8 (`StringSerializer`). Other bytes are refused; [`LossyText`] takes them.
+/// Serializes strings as UTF-8, like `StringSerializer`. Deserializing invalid UTF-8 fails; use [`LossyText`] to accept it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Text;
 
@@ -91,9 +91,8 @@ impl Deserializer<String> for LossyText {
     }
 }
 
-/// Numbers in Java's form, the highest byte first: `i16`, `i32`, `i64`, `f32`, `f64` (`ShortSerializer`,
-/// `IntegerSerializer`, `LongSerializer`, `FloatSerializer`, `DoubleSerializer`), and `bool` as one byte
-/// (`BooleanSerializer`).
+/// Serializes `i16`, `i32`, `i64`, `f32` and `f64` in big-endian order, and `bool` as one byte, like Java's `ShortSerializer`,
+/// `IntegerSerializer`, `LongSerializer`, `FloatSerializer`, `DoubleSerializer` and `BooleanSerializer`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Number;
 

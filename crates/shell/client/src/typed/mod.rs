@@ -143,7 +143,7 @@ impl<K, V> TypedTopic<K, V> {
         &self.name
     }
 
-    /// A record with key and value; partition, headers and timestamp may be set on it.
+    /// Serializes a key and a value into a record for this topic. The caller can then set its partition, headers and timestamp.
     ///
     /// # Errors
     /// [`ErrorKind::Serialization`] if the key or the value cannot be serialized.
@@ -151,7 +151,7 @@ impl<K, V> TypedTopic<K, V> {
         self.record_of(Some(key.borrow()), Some(value.borrow()))
     }
 
-    /// A record of which key or value may be missing; one without value is a tombstone in a compacted topic.
+    /// Serializes an optional key and an optional value into a record. A record without a value is a tombstone in a compacted topic.
     ///
     /// # Errors
     /// As [`TypedTopic::record`].

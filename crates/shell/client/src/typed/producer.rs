@@ -28,7 +28,7 @@ impl<K, V> Clone for TypedProducer<K, V> {
 }
 
 impl<K, V> TypedProducer<K, V> {
-    /// Writes to this topic with this producer.
+    /// Creates a typed producer that writes to the given topic through an existing producer.
     #[must_use]
     pub fn new(producer: &Producer, topic: TypedTopic<K, V>) -> TypedProducer<K, V> {
         TypedProducer { producer: producer.clone(), topic }

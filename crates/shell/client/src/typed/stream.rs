@@ -46,7 +46,7 @@ pub struct TypedStream<C, K, V> {
 }
 
 impl<K, V> TypedTopic<K, V> {
-    /// The records that this consumer reads of the topic.
+    /// Returns a stream of this topic's deserialized records, read by the given consumer.
     ///
     /// ```no_run
     /// use headwater_client::typed::{ReadError, TypedTopic, format::{Number, Text}};

@@ -25,7 +25,7 @@ impl Rng {
     }
 }
 
-/// A group that changes from round to round.
+/// A simulated consumer group that the test changes between rounds of assignment.
 #[derive(Clone)]
 struct Group {
     assignor: Assignor,

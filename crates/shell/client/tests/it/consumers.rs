@@ -238,7 +238,7 @@ fn a_connection_with_a_request_in_flight_runs_no_idle_checks() {
             consumer.poll(Duration::from_secs(10)).await.expect("nothing");
         })
     };
-    // An idle connection timeout of a twentieth of a fetch's duration must not cause many more wake-ups than a long one.
+    // While a fetch is in flight, a very short `connections.max.idle.ms` must not cause many more wake-ups than a long one.
     let (short, long) = (events("1"), events("540000"));
     assert!(short < long * 3 / 2, "{short} events, and {long} with another limit");
 }

@@ -45,7 +45,8 @@ pub struct TransactionCoordinator {
 }
 
 impl TransactionCoordinator {
-    /// The finalized features for ApiVersions. Each level has its own features epoch.
+    /// Returns the finalized features epoch and the `transaction.version` level for the mock's ApiVersions response. Each level has a
+    /// different epoch.
     pub fn features(&self) -> (i64, Vec<FinalizedFeatureKey>) {
         let level = FinalizedFeatureKey {
             name: "transaction.version".to_owned(),
@@ -148,12 +149,13 @@ impl TransactionCoordinator {
         AddOffsetsToTxnResponse { error_code: self.add(epoch).code(), ..Default::default() }
     }
 
-    /// The leader's error code for a transactional batch in this Produce version.
+    /// Simulates a partition leader that receives a transactional batch with this Produce version and producer epoch. Returns the error
+    /// code of its response.
     pub fn written(&mut self, version: i16, epoch: i16) -> ErrorCode {
         match (epoch == self.epoch, version >= 12) {
             (false, _) => ErrorCode::InvalidProducerEpoch,
             (true, true) => self.add(epoch),
-            // Before version 12, the partition must have been added with AddPartitionsToTxn.
+            // Before Produce version 12, the partition must already have been added to the transaction with AddPartitionsToTxn.
             (true, false) if self.is_open => ErrorCode::None,
             (true, false) => ErrorCode::InvalidTxnState,
         }

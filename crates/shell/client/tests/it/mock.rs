@@ -490,7 +490,8 @@ async fn serve_connection(runtime: Runtime, stream: Stream, state: Shared) {
         let mut version = header.request_api_version;
         let highest = state.borrow().highest.get(&key.code()).copied();
         if key == ApiKey::ApiVersions && highest.is_some_and(|highest| highest < version) {
-            // Respond in version 0, from which the client can read the supported versions.
+            // Reject the unsupported ApiVersions request with a version 0 response, from which any client can read the supported
+            // versions.
             version = 0;
             state.borrow_mut().refuse(key, ErrorCode::UnsupportedVersion);
         }

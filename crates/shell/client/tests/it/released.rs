@@ -42,7 +42,7 @@ fn without_places(line: &str, topic: &str) -> String {
     words.join(" ")
 }
 
-/// An example, to be run as a process of its own.
+/// Builds the command that runs the compiled example program `name` against the brokers at `bootstrap`.
 pub fn program(name: &str, bootstrap: &str) -> Command {
     let here = std::env::current_exe().expect("a test has a file");
     let folder = here.ancestors().nth(2).expect("deps, and the profile's folder").join("examples");

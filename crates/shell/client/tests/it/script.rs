@@ -5,7 +5,8 @@ use std::path::Path;
 
 use headwater_testkit::script::{self, Format};
 
-/// Runs the script of this name, and compares or rewrites it.
+/// Runs the test script `testdata/NAME` and compares its output with the expected output. In update mode, rewrites the expected output
+/// instead.
 pub fn check(name: &str, mut command: impl FnMut(&[&str]) -> Vec<String>) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
     script::check(&path, Format::Prompt, |line| command(&line.split_whitespace().collect::<Vec<_>>()));

@@ -111,7 +111,7 @@ fn a_running_producer_detects_a_change_of_transaction_version() {
         write_and_commit(&world, &mut producer).await;
         write_and_commit(&world, &mut producer).await;
         assert_eq!(versions(&world, ApiKey::EndTxn), [4, 5]);
-        // The epoch is bumped when the protocol changes.
+        // The producer epoch is bumped when the producer switches to the new transaction protocol version.
         assert_eq!(world.broker.borrow().coordinator.ended, [1, 1, 1, 2, 3].map(|epoch| (epoch, Committed)));
     });
 }

@@ -1,4 +1,4 @@
-//! A cache of downloads whose lookups never wait.
+//! A cache of data downloaded from remote storage. Lookups never block.
 //!
 //! A download reserves its memory before it starts, and its result is protected from eviction for a short time. If more partitions
 //! are read than fit, they therefore take turns, instead of evicting each other's unread downloads.
@@ -16,9 +16,10 @@ use crate::replica::Waiters;
 
 /// How long an entry is protected from eviction after its download, until its first read.
 const UNREAD_PROTECTION: Duration = Duration::from_secs(5);
-/// How long a partly read entry is protected after each read, by default.
+/// The default time for which a partly read cache entry is protected from eviction after each read.
 const READ_PROTECTION: Duration = Duration::from_millis(400);
-/// How long after its eviction protection ends a partly read cache entry may be evicted to make room for prefetched data.
+/// The additional time, after its eviction protection ends, before a partly read cache entry may be evicted to make room for prefetched
+/// data.
 const STALE_AFTER: Duration = Duration::from_secs(5);
 /// How long an unused cache entry is kept after it becomes evictable. It is then dropped even if the cache has space.
 const IDLE_AFTER: Duration = Duration::from_secs(60);
@@ -50,7 +51,7 @@ impl<T> Entry<T> {
     }
 }
 
-/// Why an entry is requested.
+/// Whether a cache entry is requested for a waiting reader or as read-ahead.
 #[derive(Clone, Copy)]
 pub(super) enum ReadPurpose<'a> {
     /// A reader needs the entry now. The fetch, if any, is woken when the entry or space for it is available.
@@ -90,7 +91,7 @@ impl<T> Cache<T> {
         Self { read_protection, ..self }
     }
 
-    /// The number of an entry of `segment` within `numbers`.
+    /// Finds a cached chunk of `segment` whose index is within `numbers`, and returns that index.
     pub(super) fn find(&self, segment: Uuid, numbers: Range<usize>) -> Option<usize> {
         self.entries
             .iter()

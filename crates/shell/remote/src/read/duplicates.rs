@@ -12,7 +12,8 @@ use crate::error::RemoteError;
 use crate::replica::Replica;
 
 impl Reader {
-    /// Runs the searches that a replica's appends request. After a failure, the producer's next retry requests its search again.
+    /// Searches remote segments for an idempotent producer's earlier batches whenever an append needs them for duplicate detection. If a
+    /// search fails, the producer's next retry starts it again.
     pub(crate) async fn search_duplicates(self: Arc<Self>, replica: Arc<Replica>) {
         loop {
             let mut search = replica.partition.next_batch_search().await;
@@ -36,7 +37,8 @@ impl Reader {
             let last = search.before() + -1;
             let span = remote.span_at(last).ok_or(RemoteError::Gap(last..last + 1))?;
             let open = self.wait(&|fetch| self.segment(&span.segment, ReadPurpose::Now(Some(fetch)))).await?;
-            // Scan the segment's byte ranges backwards, starting one later: the index may point to the range before the offset's.
+            // Scan the remote segment's byte ranges from last to first. Start one range after the one that the index gives for the
+            // offset, because the index may point one range too early.
             for number in (0..open.index.window_count().min(open.index.window_for(last) + 2)).rev() {
                 let window =
                     self.wait(&|fetch| self.window(&open, number, ReadPurpose::Now(Some(fetch)))).await?;

@@ -16,23 +16,24 @@ use super::{Extent, Miss, Reader};
 use crate::error::RemoteError;
 use crate::replica::Replica;
 
-/// The maximum number of runs that are downloaded ahead of one reader.
+/// The maximum number of read-ahead downloads from remote storage for one sequential reader.
 const MAX_READ_AHEAD: usize = 14;
 /// The number of sequential readers that are tracked.
 const MAX_STREAKS: usize = 256;
 
-/// The last read of recent readers, and the depth of their read-ahead. The depth doubles with each download that a reader finishes,
-/// so a short read downloads little more than it needs.
+/// Tracks sequential readers of remote storage: the offsets that each read last, and how far to read ahead for it. The read-ahead doubles
+/// each time that a reader finishes a downloaded range, so a short read downloads little more than it needs.
 #[derive(Default)]
 pub(super) struct SequentialReads(VecDeque<(TopicIdPartition, Range<Offset>, usize)>);
 
 impl SequentialReads {
-    /// The position of the read that one at `from` continues. A share group may have acquired only a part of it.
+    /// Finds the index of the tracked read that a new read at offset `from` continues. `from` may be inside the earlier read's range,
+    /// because a share group may have acquired only some of its records.
     fn continued(&self, partition: TopicIdPartition, from: Offset) -> Option<usize> {
         self.0.iter().position(|(id, last, _)| *id == partition && last.contains(&(from + -1)))
     }
 
-    /// Records a read of `offsets`, and returns the number of runs to read ahead.
+    /// Records a remote read of `offsets`, to detect sequential readers. Returns how many further byte ranges (runs) to download ahead.
     fn advance(&mut self, partition: TopicIdPartition, offsets: Range<Offset>, ends_window: bool) -> usize {
         let continued = self.continued(partition, offsets.start);
         let depth = match continued.and_then(|at| self.0.remove(at)) {
@@ -91,9 +92,11 @@ impl Reader {
 
     /// Reports a failed read, and returns the retriable error for the client.
     pub(super) fn fail(&self, replica: &Replica, offset: Offset, error: Arc<RemoteError>) -> ErrorCode {
-        // Refresh the metadata, which may show that the segment was deleted. That check also reports gaps.
+        // Wake the retention check, which refreshes the remote log metadata: the segment may have been deleted. It also reports gaps in
+        // the remote log.
         replica.retention_due.notify_one();
-        // Retry with a single window, because the damage may be in a later window of the run.
+        // Stop reading ahead in this partition, so that the retry downloads only the range that it needs. The damage may be in a later
+        // part of the larger download.
         lock(&self.sequential_reads).0.retain(|(id, ..)| *id != replica.partition.id);
         if !matches!(*error, RemoteError::Gap(_) | RemoteError::Outdated) {
             replica.report_read(&self.context, Some((offset, error)));
@@ -101,7 +104,8 @@ impl Reader {
         ErrorCode::KafkaStorageError
     }
 
-    /// Repeats a replica's last failed read, so that the problem ends even if no consumer returns to that offset.
+    /// Retries a replica's last failed read from remote storage. Success clears the reported read error, even if no consumer fetches that
+    /// offset again.
     pub(crate) fn retry_unreadable(&self, replica: &Replica) {
         let Some(offset) = replica.unreadable() else { return };
         let Ok(attempt) = RemoteRead::new(self, replica, None) else { return };
@@ -123,7 +127,8 @@ impl<'a> RemoteRead<'a> {
         Ok(Self { reader, replica, local, remote, need: ReadPurpose::Now(park) })
     }
 
-    /// The first download of a span's segment that has a batch at or after `from`.
+    /// Finds the first downloadable byte range of the remote segment that has a batch at or after offset `from`, and returns that range
+    /// with its cached data.
     fn find(&self, span: &Span, from: Offset) -> Result<Option<(Extent, Arc<WindowFile>)>, Miss> {
         let open = self.reader.segment(&span.segment, self.need)?;
         let is_sequential =
@@ -141,8 +146,8 @@ impl<'a> RemoteRead<'a> {
         Ok(None)
     }
 
-    /// Adds the requested batches from a remote segment to `read`. If compaction has emptied the rest of the offset range that the
-    /// segment serves, returns the end of that range instead.
+    /// Adds the requested batches from a remote segment to `read`. If compaction has left no batch between the fetch offset and the end
+    /// of the offset range that the segment serves, returns that end offset, at which the read must continue.
     fn fill(
         &self,
         read: &mut PartitionRead,
@@ -185,8 +190,9 @@ impl<'a> RemoteRead<'a> {
         Ok(None)
     }
 
-    /// Starts the download of `depth` runs from `next_window` of the segment with offset `from`. Indexes are loaded twice as far
-    /// ahead, because a segment's windows cannot start before them.
+    /// Prefetches up to `depth` downloads from remote storage, starting at byte range number `next_window` of the segment that contains
+    /// offset `from`. Segment indexes are prefetched twice as far ahead, because a segment's records cannot be requested until its
+    /// indexes have arrived.
     fn read_ahead(&self, from: Offset, mut next_window: usize, depth: usize) {
         let mut distance = 0;
         for span in self.remote.spans_from(from) {
@@ -202,7 +208,7 @@ impl<'a> RemoteRead<'a> {
                 let extent = self.reader.choose_extent(&open, number, true);
                 number = extent.windows.end;
                 if distance < depth && extent.is_run {
-                    // The read that needs the run reports a failure.
+                    // Ignore a failed prefetch: the read that later needs this data reports the error.
                     let _ = self.reader.extent(&open, extent, ReadPurpose::Ahead);
                 }
                 distance += 1;
@@ -227,7 +233,8 @@ impl<'a> RemoteRead<'a> {
             if next == offsets.start || span.segment.has_aborts {
                 let open = self.reader.segment(&span.segment, self.need)?;
                 open.index.collect_aborted(next..span.offsets.end, offsets.end, &mut found);
-                // Stop if all transactions in the range end by this segment's end, unless the log diverges from the segment before that.
+                // Later segments need not be searched for aborts if all transactions in the fetched range end by the end of this segment.
+                // That holds only if the log does not diverge from the segment before its end.
                 if open.index.decided_end >= offsets.end && span.offsets.end == span.segment.offsets.end {
                     break;
                 }

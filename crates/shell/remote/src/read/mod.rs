@@ -29,15 +29,17 @@ use cache::{Cache, Lookup, ReadPurpose};
 use file::WindowFile;
 pub use search::TimeQuery;
 
-/// `headwater.remote.cache.bytes` divided by this is the size of a run, up to [`MAX_RUN_BYTES`].
+/// How many runs (byte ranges of a remote segment that are downloaded and cached as a unit) fit in the cache. A run's size is
+/// `headwater.remote.cache.bytes` divided by this, up to [`MAX_RUN_BYTES`].
 const RUNS_PER_CACHE: u64 = 32;
 const MAX_RUN_BYTES: u64 = 4 << 20;
 const WINDOWS_PER_RUN: u64 = 8;
-/// How long a partly read run is protected from eviction after each read.
+/// How long a large, partly consumed download from a remote segment is protected from cache eviction after each read.
 const RUN_PROTECTION: Duration = Duration::from_secs(10);
-/// The memory for the cached part of segment indexes, which is about 160 KiB for each GiB of records.
+/// The memory limit of the cache of remote segment indexes. The cache needs about 160 KiB for each GiB of records.
 const INDEX_CACHE_BYTES: u64 = 32 << 20;
-/// Limits the downloads of index objects, which are much larger than the part that is cached.
+/// The maximum number of concurrent downloads of remote segments' index objects. Each is much larger than the data that is cached from
+/// it.
 const CONCURRENT_INDEX_DOWNLOADS: u64 = 8;
 /// The delay before a failed download is reported to readers, so that their retries do not overload the object store.
 const FAILURE_DELAY: Duration = Duration::from_millis(250);
@@ -46,7 +48,7 @@ const FAILURE_DELAY: Duration = Duration::from_millis(250);
 enum Miss {
     /// The remote read has no result yet, because it is waiting for a download or for the remote log metadata.
     Pending,
-    /// The read needs the local disk, which the calling thread must not wait for.
+    /// The read would need local disk I/O, and the calling thread must not block on that.
     NotCached,
     Failed(Arc<RemoteError>),
 }
@@ -62,11 +64,12 @@ struct OpenSegment {
     segment: Arc<RemoteSegment>,
     manifest: Manifest,
     index: WindowIndex,
-    /// The end offset of each window that has been downloaded, which the index gives only approximately.
+    /// The exact end offset of each downloaded byte range (window) of the remote segment. The offset index gives only an approximation.
     window_ends: Mutex<Vec<Option<Offset>>>,
 }
 
-/// The windows of one download, which is cached under the number of the first.
+/// The consecutive byte ranges (windows) of a remote segment that one download covers. The download is cached under the index of its
+/// first window.
 #[derive(Clone)]
 struct Extent {
     windows: Range<usize>,
@@ -99,7 +102,8 @@ pub(crate) struct Reader {
     download_due: Notify,
     index_downloads: Permits,
     throttle: Throttle,
-    /// Passes downloads through the throttle in order. Otherwise a reader would also wait for the quota of its read-ahead.
+    /// Makes downloads pass the remote read throttle in request order. Otherwise the download that a reader needs now would also be
+    /// delayed by the quota that its read-ahead downloads use.
     throttle_turn: Permits,
     sequential_reads: Mutex<fetch::SequentialReads>,
 }
@@ -151,7 +155,9 @@ impl Reader {
         if extent.is_run { &self.runs } else { &self.windows }
     }
 
-    /// The download from which a window is read: a cached one, or else the rest of its run if that is wanted and fits.
+    /// Chooses the range of a remote segment to download for reading window `number`; a window is the smallest unit of download. A cached
+    /// range is preferred. Otherwise a sequential reader gets several consecutive windows if the cache has space, and any other read gets
+    /// just the one window.
     fn choose_extent(&self, open: &OpenSegment, number: usize, is_sequential: bool) -> Extent {
         let (id, run) = (open.segment.id, open.index.run_of(number, self.run_bytes));
         let has_window = lock(&self.windows).find(id, number..number + 1).is_some();
@@ -182,7 +188,8 @@ impl Reader {
         ready(lookup)
     }
 
-    /// Queues a download. Reads run on any thread, including I/O threads, which cannot start tasks.
+    /// Queues a download from remote storage for a background task to start. The caller may be on an I/O thread, which cannot start tasks
+    /// itself.
     fn request(&self, download: Download) {
         lock(&self.requested).push(download);
         self.download_due.notify_one();
@@ -213,7 +220,7 @@ impl Reader {
                 let result = self.download_extent(open, extent.clone()).await;
                 self.count_download(result.is_err()).await;
                 if matches!(result, Err(RemoteError::Invalid { .. })) {
-                    // Download the indexes again too, because they may be the damaged part.
+                    // The downloaded data failed validation. Evict the segment's cached indexes too, because they may be what is corrupt.
                     lock(&self.segments).invalidate((id, 0));
                 }
                 lock(self.cache_of(&extent)).finish((id, extent.windows.start), result, runtime.now());
@@ -236,7 +243,8 @@ impl Reader {
         let open = move || {
             let index = WindowIndex::new(&segment, &indexes, window_bytes);
             let index = index.map_err(|error| invalid(&segment, ObjectKind::Indexes, &error))?;
-            // Count at most 1/16 of the index cache for this entry: a `read_committed` fetch needs several segments' indexes at once.
+            // Cap the size charged for this entry at 1/16 of the index cache, because a `read_committed` fetch needs the indexes of
+            // several segments to be cached at once.
             let bytes = index.memory_bytes().min(INDEX_CACHE_BYTES / 16);
             let window_ends = Mutex::new(vec![None; index.window_count()]);
             Ok((OpenSegment { segment, manifest, index, window_ends }, bytes))

@@ -1,5 +1,5 @@
-//! Finds offsets by timestamp in both tiers. The metadata's largest timestamps select the segment, so most searches download one
-//! window, and those for recent records none.
+//! Finds offsets by timestamp in the local log and in remote storage. The segment is chosen from the maximum timestamps in the remote log
+//! metadata, so most searches download only one byte range, and searches for recent records download nothing.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -17,7 +17,8 @@ use crate::error::RemoteError;
 use crate::replica::Replica;
 use crate::segments::invalid;
 
-/// How often a search that waits for cache space checks again. The end of an entry's protection wakes no waiter.
+/// The interval at which a search of remote segments retries while the cache is full. It must poll, because no notification is sent when
+/// a cache entry's protection from eviction expires.
 const RECHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The record that a ListOffsets request searches for.

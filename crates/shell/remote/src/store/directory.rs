@@ -36,7 +36,7 @@ impl fmt::Debug for DirectoryStore {
     }
 }
 
-/// A blocking operation on the path of a key.
+/// A blocking operation on the file that stores an object. It receives the disk and the file's path.
 type Operation<T> = Box<dyn FnOnce(&dyn Disk, &str) -> io::Result<T> + Send>;
 
 impl DirectoryStore {

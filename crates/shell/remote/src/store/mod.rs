@@ -8,7 +8,7 @@ use std::ops::Range;
 pub use directory::DirectoryStore;
 use headwater_runtime::LocalBoxFuture;
 
-/// The limit for reading an object without a range, which only manifests and indexes need.
+/// The maximum size of an object that is downloaded whole instead of by byte range. Only manifests and indexes are downloaded that way.
 pub const MAX_WHOLE_BYTES: u64 = 256 << 20;
 
 /// Why a request failed. A failed write or deletion may still take effect.

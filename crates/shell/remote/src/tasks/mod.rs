@@ -26,7 +26,7 @@ use sweeper::Sweeper;
 const FIRST_RETRY: Duration = Duration::from_millis(200);
 /// The minimum time between two scans of the broker's partitions.
 const SCAN_PAUSE: Duration = Duration::from_millis(100);
-/// The number of task intervals after which an unfinished copy counts as abandoned.
+/// The number of remote log manager task intervals after which an unfinished segment upload is considered abandoned.
 const ABANDONED_AFTER_INTERVALS: u32 = 20;
 
 /// A replica's tasks, which are aborted on drop.
@@ -147,7 +147,7 @@ impl<'a> Schedule<'a> {
     }
 }
 
-/// The wall-clock time before which unfinished copies count as abandoned.
+/// Returns a wall-clock cutoff: a segment upload that started before it and is still unfinished is considered abandoned.
 fn abandoned_before_ms(context: &Context) -> i64 {
     let age = context.values().task_interval.saturating_mul(ABANDONED_AFTER_INTERVALS);
     context.runtime.wall_clock_ms().saturating_sub(i64::try_from(age.as_millis()).unwrap_or(i64::MAX))

@@ -1,4 +1,4 @@
-//! Applies total and local retention to a replica, without waiting for the store.
+//! Applies total and local retention to a tiered replica, without waiting for remote storage.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use crate::error::RemoteError;
 use crate::read::Reader;
 use crate::replica::{Activity, Replica, Tiers};
 
-/// A replica's retention check reuses another replica's read of the remote log metadata topic if it is no older than the task interval
-/// divided by this number.
+/// The tiered storage task interval divided by this number is the maximum age at which a retention check reuses an earlier read of the
+/// remote log metadata topic, made for another replica.
 const SHARED_READ_DIVISOR: u32 = 30;
 
 pub(super) async fn run(context: Arc<Context>, reader: Arc<Reader>, replica: Arc<Replica>) {

@@ -19,7 +19,7 @@ use crate::context::Context;
 use crate::error::RemoteError;
 use crate::segments;
 
-/// The number of failed deletions after which a sweep assumes that the whole store is unavailable.
+/// The number of failed deletions after which a cleanup pass assumes that all of remote storage is unavailable.
 const MAX_REFUSALS: usize = 16;
 
 pub(super) struct Sweeper<'a> {

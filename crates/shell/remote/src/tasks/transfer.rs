@@ -1,4 +1,5 @@
-//! A leader's uploads and deletions of remote segments, and every replica's check that its store has the copies.
+//! Uploads and deletes remote segments on a partition's leader. Every replica also verifies that the uploaded segments exist in its
+//! configured object store.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,12 +18,14 @@ use crate::error::RemoteError;
 use crate::replica::{Activity, Replica, Tiers};
 use crate::segments::{self, Upload};
 
-/// The number of deletions after which a round copies a segment, so that a large deletion does not fill the disk.
+/// The maximum number of remote segments deleted between two uploads. Otherwise a large deletion could delay uploads until the local disk
+/// is full.
 const DELETIONS_PER_ROUND: usize = 16;
-/// After a failed copy, the task pauses this many times as long as reading the segment took.
+/// After a failed segment upload, the upload task pauses for this multiple of the time that it took to read the segment.
 const COOLDOWN_FACTOR: u32 = 10;
 
-/// A copy whose attempt failed. Its retries keep the segment id, so that an outage of the store adds no metadata records.
+/// A failed upload of a segment to remote storage. Retries reuse its segment id, so that a remote storage outage adds no metadata
+/// records.
 struct UnfinishedCopy {
     segment: RemoteSegment,
     /// The [generation](LogView::generation) of the log that the segment was read from.
@@ -45,8 +48,8 @@ struct Transfers<'a> {
     unfinished: Option<UnfinishedCopy>,
     /// The additional pause after a failed copy, which limits the disk reads of its retries.
     cooldown: Duration,
-    /// The leader epoch in which tiering was seen to be disabled, and the wall-clock time of that. Later copies are not deleted,
-    /// because they can be those of a new leader that has enabled it again.
+    /// The leader epoch and wall-clock time at which this replica saw that tiering was disabled. Segments uploaded after that are not
+    /// deleted, because tiering may have been enabled again under a new leader.
     disabled_since: Option<(LeaderEpoch, i64)>,
 }
 
@@ -96,8 +99,9 @@ impl Transfers<'_> {
         [deleted, if matches!(copied, Ok(false)) { confirmed.map(|()| false) } else { copied }]
     }
 
-    /// Looks up the manifests of the copied local segments. Otherwise a broker with a wrong location, or with a directory that is
-    /// not shared, would delete records that it cannot read afterwards.
+    /// Confirms that this broker can read the remote copies of its local segments, by downloading their manifests. Otherwise a broker
+    /// with a wrong remote storage location, or with a directory that is not shared, would delete local records that it cannot read
+    /// afterwards.
     async fn confirm(&self, tiers: &Tiers) -> Result<(), RemoteError> {
         let is_enabled = self.replica.partition.settings().tier.is_enabled;
         for span in tiers
@@ -164,7 +168,7 @@ impl Transfers<'_> {
         settings.is_enabled && !settings.is_copy_disabled && self.still_leads(local)
     }
 
-    /// The offset from which the next segment is copied, if one is due.
+    /// Returns the offset at which the next segment upload to remote storage starts; `None` if no upload is due.
     async fn next_copy(&self, tiers: &Tiers) -> Result<Option<Offset>, RemoteError> {
         let (partition, local, tiered_end) =
             (Arc::clone(&self.replica.partition), tiers.local.clone(), tiers.tiered_end);

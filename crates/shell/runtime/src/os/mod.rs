@@ -44,7 +44,8 @@ pub(crate) trait Calls {
     fn read_nowait(&self, file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>>;
     /// Reserves blocks up to `len`, and never shortens the file. `NOSYS` or `OPNOTSUPP` means that nothing was done.
     fn reserve_blocks(&self, file: BorrowedFd<'_>, len: u64, length: Length) -> Result<(), Errno>;
-    /// Sends a part of a file without copying it. After `NOSYS`, `OPNOTSUPP` or `INVAL` the caller copies.
+    /// Sends a file range to a socket with zero-copy `sendfile`. If it fails with `NOSYS`, `OPNOTSUPP` or `INVAL`, the caller falls back
+    /// to copying the data.
     fn send_file(
         &self,
         socket: BorrowedFd<'_>,

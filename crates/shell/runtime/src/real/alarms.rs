@@ -54,7 +54,8 @@ pub(super) fn set_here(is_core: bool) {
     drop(ALARMS.replace(is_core.then(Alarms::default)));
 }
 
-/// Converts a deadline for tokio's timer. The result is never early, because the remaining time is read first.
+/// Converts a monotonic deadline in nanoseconds to a tokio `Instant`. The remaining time is computed before `Instant::now` is read, so
+/// the timer never fires early.
 fn instant(moment: u64) -> tokio::time::Instant {
     let left = Duration::from_nanos(moment.saturating_sub(monotonic_nanos()));
     (Instant::now() + left).into()
@@ -122,7 +123,7 @@ enum State {
     New,
     /// The sleep future's timer is registered with the core that first polled it.
     Listed(Arc<Entry>),
-    /// The sleep was polled outside a core's thread, so it has its own timer.
+    /// The sleep future was polled outside the runtime's per-core threads, so it uses its own Tokio timer.
     Alone(Pin<Box<tokio::time::Sleep>>),
 }
 

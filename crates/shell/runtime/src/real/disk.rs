@@ -262,7 +262,7 @@ impl RealFile {
         Ok(())
     }
 
-    /// Reserves blocks up to `len`. False if the file system cannot.
+    /// Preallocates disk space for the first `len` bytes of the file. Returns false if the file system does not support preallocation.
     fn take_blocks(&self, len: u64, length: Length) -> io::Result<bool> {
         if len == 0 {
             return Ok(true);
@@ -388,8 +388,8 @@ pub(crate) fn lock_dir(root: &Path) -> io::Result<File> {
 
 #[allow(unsafe_code)]
 fn lock_whole_file(file: &File) -> io::Result<()> {
-    // SAFETY: `flock` is plain integers, for which zero is a value: the whole file, and no process id, as
-    // `F_OFD_SETLK` wants.
+    // SAFETY: `flock` has only integer fields, so all zeros is a valid value. The zeros select the whole file, and leave the process id
+    // unset as `F_OFD_SETLK` requires.
     let mut lock: libc::flock = unsafe { std::mem::zeroed() };
     lock.l_type = libc::F_WRLCK as libc::c_short;
     lock.l_whence = libc::SEEK_SET as libc::c_short;

@@ -7,7 +7,7 @@ use std::os::fd::AsRawFd as _;
 pub fn terminal_columns() -> Option<u16> {
     let streams = [std::io::stdout().as_raw_fd(), std::io::stderr().as_raw_fd()];
     streams.into_iter().find_map(|stream| {
-        // SAFETY: a `winsize` is four numbers, for which zero is a value.
+        // SAFETY: a `winsize` consists of four integers, so all zeros is a valid value.
         let mut size: libc::winsize = unsafe { std::mem::zeroed() };
         // SAFETY: the call writes at most one `winsize`, which outlives it; an invalid descriptor only causes an error.
         let found = unsafe { libc::ioctl(stream, libc::TIOCGWINSZ, &raw mut size) } == 0;

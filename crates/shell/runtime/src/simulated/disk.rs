@@ -21,7 +21,7 @@ struct SimFile {
     disk: MemDisk,
     node: SimNode,
     path: String,
-    /// The hash of node, root and path.
+    /// A hash that identifies the simulated file, computed from its node, root directory and path.
     hash: u64,
 }
 

@@ -314,7 +314,8 @@ impl World {
         Ok(self.config.socket_buffer.saturating_sub(peer.inbox.len() + peer.transit_bytes))
     }
 
-    /// Writes a prefix of the parts; `None` if the write would block.
+    /// Performs a vectored write on a simulated connection, which may accept only the first part of the data; `None` if the write would
+    /// block.
     pub(crate) fn write(
         &mut self,
         id: u64,

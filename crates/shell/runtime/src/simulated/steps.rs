@@ -1,4 +1,5 @@
-//! Stepped I/O jobs: a job pauses at disk changes and syncs while the rest of the simulation continues.
+//! Runs simulated I/O jobs step by step. A job pauses whenever it modifies or syncs the disk, so that the rest of the simulation can run
+//! in between.
 //!
 //! A stepped job has its own thread, but never runs concurrently: the thread that resumes it waits until it pauses again. All events
 //! therefore have a total order, which the seed determines.
@@ -22,7 +23,7 @@ use std::time::Duration;
 /// Counts how often simulated I/O jobs overlapped or were interrupted, across all nodes and restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct InterleavingCounts {
-    /// Steps that ran while another job of the same node was paused.
+    /// The number of simulated I/O job steps that ran while another job on the same node was paused.
     pub jobs_met: u64,
     /// Writes to a file while a sync of it was under way.
     pub writes_in_syncs: u64,
@@ -84,8 +85,8 @@ pub(super) fn enter(world: Option<Arc<Shared>>) -> Option<Arc<Shared>> {
     WORLD.replace(world)
 }
 
-/// Lets paused simulated I/O jobs run, since one may hold the contended lock. `again` is true on a retry. Returns false if no job is
-/// paused, in which case the caller can safely block.
+/// Called when a lock is contended: lets paused simulated I/O jobs run, because one of them may hold it. `again` is true on a retry.
+/// Returns false if no job is paused, in which case the caller can safely block.
 pub(crate) fn give_way(again: bool) -> bool {
     let stopped = TURNS.with(|turns| turns.get().map(|turns| turns.stop(Stop::AtLock { again })));
     if stopped.is_some() {

@@ -43,7 +43,8 @@ pub struct SimConfig {
     pub slow_job_one_in: u64,
     /// The longest that a slow job takes.
     pub slow_job_delay: Duration,
-    /// I/O jobs pause at one in this many disk changes, and at every sync, so that other work interleaves. 0 makes jobs atomic.
+    /// A simulated I/O job pauses at one in this many disk modifications, and at every sync, so that other work can interleave with it.
+    /// With 0, jobs never pause.
     pub step_one_in: u64,
     /// An injected bug: data written to a file during a sync is marked as synced, and no later sync persists it.
     pub syncs_forget: bool,
@@ -131,7 +132,8 @@ pub(crate) type EventKey = (u64, u64);
 pub(crate) enum Event {
     /// A sleeping task's deadline has passed, so the simulation must wake the task.
     Timer { node: u32, waker: Waker },
-    /// A pool thread completes a job or, with stepped jobs, starts one that takes another `time_left`.
+    /// A simulated I/O thread runs a job to completion. If jobs are run in interleaved steps, the job only starts now and needs
+    /// `time_left` to finish.
     Job { pool: u64, job: Job, time_left: u64 },
     /// A paused job resumes.
     Step(Running),
@@ -219,7 +221,7 @@ pub(crate) struct World {
     pub(crate) at_locks: Vec<Running>,
     /// Whether the task being polled has resumed paused I/O jobs, which may now be blocked on locks that the task holds.
     pub(crate) hurried: bool,
-    /// Files that are being synced, by their hashes.
+    /// The hashes that identify the simulated files whose sync is in progress.
     pub(crate) syncing: Vec<u64>,
     pub(crate) meetings: InterleavingCounts,
 }

@@ -14,8 +14,8 @@ thread_local! {
     static HOME: RefCell<Option<Arc<Mailbox>>> = const { RefCell::new(None) };
 }
 
-/// One core's mailbox. It needs no limit of its own: each spawn is a connection or a node component, each wake-up belongs to a task,
-/// and both are bounded at their source.
+/// The queue through which other threads spawn and wake tasks on one core. It needs no size limit: tasks are spawned only for connections
+/// and node components, each wake-up belongs to a task, and both are already bounded at their source.
 #[derive(Default)]
 pub(crate) struct Mailbox {
     state: Mutex<State>,
@@ -94,7 +94,7 @@ impl Mailbox {
         }
     }
 
-    /// Spawns and wakes tasks on this core for other threads, until the runtime stops.
+    /// Handles other threads' requests to spawn or wake tasks on this core, until the runtime stops.
     pub(crate) async fn serve(&self) {
         let (mut arrivals, mut wakers) = (Vec::new(), Vec::new());
         loop {

@@ -42,8 +42,8 @@ pub mod watch {
 #[error("the other end of the channel is gone")]
 pub struct Closed;
 
-/// Called when [`lock`] finds a mutex held, with whether this is a retry. It returns true to retry and false to block. The simulation
-/// sets it before it starts its first job that can be paused.
+/// A hook that [`lock`] calls when a mutex is already held. Its argument says whether this is a retry, and it returns true to retry or
+/// false to block. The simulation installs it before starting the first job that can be paused.
 pub(crate) static ON_CONTENTION: OnceLock<fn(bool) -> bool> = OnceLock::new();
 
 /// Locks a mutex and ignores poisoning, because a panic in another thread is a bug that ends the process anyway.

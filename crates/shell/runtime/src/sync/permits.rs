@@ -21,7 +21,7 @@ struct Shared {
 struct State {
     available: u64,
     next_id: u64,
-    /// The waiting acquisitions, ordered by id. One that was queued and is no longer listed has been granted.
+    /// The tasks waiting for permits, ordered by id. A waiter that is no longer in this queue has been granted its permits.
     waiters: VecDeque<Waiter>,
 }
 
@@ -81,7 +81,7 @@ impl Permits {
         self.shared.capacity
     }
 
-    /// How many acquisitions wait.
+    /// The number of callers that are waiting for permits.
     pub fn waiting(&self) -> usize {
         lock(&self.shared.state).waiters.len()
     }
@@ -108,7 +108,7 @@ impl Permit {
         self.count
     }
 
-    /// Returns all permits above `count`.
+    /// Keeps at most `count` permits, and releases the rest to the pool.
     pub fn shrink(&mut self, count: u64) {
         if count < self.count {
             let excess = self.count - count;
@@ -124,7 +124,7 @@ impl Permit {
 }
 
 impl Permits {
-    /// Releases permits whose guard was dropped without releasing them.
+    /// Returns `count` permits to the pool manually, for permits that are no longer tracked by a guard.
     pub(crate) fn restore(&self, count: u64) {
         self.release(count);
     }

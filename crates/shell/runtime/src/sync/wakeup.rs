@@ -12,7 +12,7 @@ pub(crate) struct Wakeup {
 }
 
 impl Wakeup {
-    /// A wake-up for the task that is being polled.
+    /// Creates a handle that wakes the task that is currently being polled.
     pub(crate) fn new(waker: &Waker) -> Wakeup {
         Wakeup { waker: waker.clone(), home: Mailbox::of_this_thread() }
     }

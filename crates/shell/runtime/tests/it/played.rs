@@ -1,4 +1,5 @@
-//! Emulates other kernels' system call results with a seccomp filter.
+//! A test helper that uses a seccomp filter to force the result of a system call, so that tests can imitate the behavior of other
+//! kernels.
 
 /// Runs `scenario` on a thread where the system call `call` does nothing and fails with `errno`, or returns 0 if `errno` is 0. Child
 /// threads inherit the filter.
@@ -25,7 +26,7 @@ fn filter(call: u32, errno: u32) {
         step(libc::BPF_RET | libc::BPF_K, 0, libc::SECCOMP_RET_ALLOW),
     ];
     let program = libc::sock_fprog { len: steps.len() as u16, filter: steps.as_mut_ptr() };
-    // SAFETY: both calls change only what this thread may do; the second reads the program, which lives through it.
+    // SAFETY: both `prctl` calls only restrict this thread's privileges. The second reads `program`, which outlives the call.
     let done = unsafe {
         libc::prctl(libc::PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0
             && libc::prctl(libc::PR_SET_SECCOMP, libc::SECCOMP_MODE_FILTER, &raw const program) == 0

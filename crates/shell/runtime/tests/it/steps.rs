@@ -1,4 +1,4 @@
-//! Tests that stepped I/O jobs interleave, in an order that depends only on the seed.
+//! Tests that simulated I/O jobs, when they run one step at a time, interleave in an order that depends only on the seed.
 
 use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_runtime::sync::lock;

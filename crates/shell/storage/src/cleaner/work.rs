@@ -58,8 +58,8 @@ async fn run_compaction(
     let mut under = directory
         .background
         .run(move || {
-            // Checkpoint first if necessary: compaction may replace only segments below the checkpointed recovery point, which startup
-            // uses.
+            // Checkpoint the recovery point first if it is too low. Startup recovery uses the checkpointed value, so compaction may
+            // replace only segments below it.
             if on_disk.checkpoints.recovery_point(&log.name) < range.first_uncleanable {
                 housekeeping::checkpoint(&storage_of_job, &on_disk);
             }

@@ -9,17 +9,17 @@ use std::time::Duration;
 /// Maximum number of concurrent syncs.
 pub const MOST: usize = 12;
 
-/// Number of syncs that are sampled before a disk is classified.
+/// The number of syncs that are timed before deciding whether a disk can run syncs in parallel.
 const FIRST: u32 = 64;
 /// The weight of a new sample in the moving averages.
 const WEIGHT: f64 = 1.0 / 512.0;
 /// The minimum variance in the number of concurrent syncs that is needed to estimate how concurrency affects sync latency.
 const DIFFERENT: f64 = 0.02;
-/// The threshold for concluding that a disk runs syncs one at a time: each additional concurrent sync increases the logarithm of the sync
-/// latency by more than this.
+/// The threshold for classifying a disk as one that runs syncs serially: the logarithm of its sync latency grows by more than this per
+/// additional concurrent sync.
 const LONGER: f64 = 0.1;
-/// A disk counts as parallel again if one more concurrent sync raises the logarithm of the sync time by less than this. Between this and
-/// `LONGER`, its classification is unchanged.
+/// The threshold for treating a disk as able to run syncs in parallel again: one more concurrent sync must raise the logarithm of the
+/// sync duration by less than this. For an increase between this and `LONGER`, the disk keeps its current classification.
 const NOT_LONGER: f64 = 0.05;
 /// The fixed cost of a sync on a typical disk, as an equivalent number of bytes.
 const FIXED_BYTES: u64 = 64 << 10;
@@ -36,7 +36,8 @@ pub struct Syncs {
 }
 
 impl Syncs {
-    /// Records a sync that started as one of `count` concurrent ones. Returns whether the disk's classification changed.
+    /// Records the duration of a sync that started as one of `count` concurrent syncs. Returns whether this changes the estimate of
+    /// whether the disk processes syncs in parallel or one at a time.
     pub fn note(&mut self, count: usize, bytes: u64, took: Duration) -> bool {
         self.seen = self.seen.saturating_add(1);
         let weight = WEIGHT.max(1.0 / f64::from(self.seen));
@@ -66,8 +67,9 @@ impl Syncs {
 mod tests {
     use super::*;
 
-    /// Feeds `syncs` simulated measurements. In each round, up to six concurrent fsyncs, within the current limit, write 600 KB in total.
-    /// `time` maps their number to a base duration in milliseconds, which is added again per 64 KB.
+    /// Feeds simulated fsync latencies to the concurrency estimator `syncs`. Each round writes 600 KB with up to six concurrent fsyncs,
+    /// within the current limit. `time` maps the concurrency to a base latency in milliseconds. An fsync takes that long, plus the same
+    /// again per 64 KB.
     fn run(syncs: &mut Syncs, rounds: u64, time: fn(f64) -> f64) {
         let mut state = 7u64;
         for _ in 0..rounds {

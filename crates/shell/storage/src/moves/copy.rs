@@ -96,7 +96,8 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     swapped.map_err(Failure::Target)
 }
 
-/// Undoes a failed switch: restores the future replica's directory name and reopens it.
+/// Rolls back a failed attempt to replace the current log with the future replica: restores the future replica's directory name and
+/// reopens it.
 fn undo_switch(moving: &Move, renamed: bool) -> Option<Log> {
     let target = &moving.target;
     let name = &moving.partition.name;

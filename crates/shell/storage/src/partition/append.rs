@@ -34,7 +34,7 @@ pub enum Acks {
     None,
     /// The producer gets its response once the leader has appended the batch to its log (acks=1).
     Leader,
-    /// When the batch is committed (acks=−1).
+    /// The append is acknowledged once the batch is committed (acks=−1).
     All,
 }
 
@@ -58,7 +58,7 @@ struct AppendOptions {
 pub struct ProduceOptions<'a> {
     /// The verification guard, if the batch's transaction was verified with the coordinator.
     pub verification: Option<Verification>,
-    /// For a Produce request with many partitions, collects those whose queued appends still need an I/O thread.
+    /// For a Produce request with many partitions: the list of partitions whose queued appends have yet to be submitted to an I/O thread.
     pub deferred: Option<&'a mut DeferredAppends>,
     /// The kind of caller that waits for the commit.
     pub waiter: Waiter,
@@ -165,7 +165,8 @@ impl PendingAppend {
         }
     }
 
-    /// Waits until the batch is in the log and, if the producer requires it, until its commit or `deadline`.
+    /// Waits until the batch is appended to the log. If the producer requires it, also waits until the batch is committed, but not beyond
+    /// `deadline`.
     ///
     /// # Errors
     /// The append or commit error; REQUEST_TIMED_OUT at the deadline.
@@ -282,8 +283,8 @@ impl Partition {
         self.write_or_queue(runtime, batches, -1, options, None)
     }
 
-    /// Checks that copied batches go only to a `headwater.copy` topic, and that such a topic gets no others. This runs at write time,
-    /// because an append can be queued.
+    /// Checks that batches copied with their original offsets go only to a topic with `headwater.copy=true`, and that such a topic
+    /// accepts no ordinary produced batches. The check runs at write time, because the setting can change while an append is queued.
     fn check_copy_mark(&self, options: AppendOptions) -> Result<(), Refused> {
         if options.origin != Origin::Client || options.is_copied == self.settings.load().topic.headwater_copy
         {
@@ -315,7 +316,8 @@ impl Partition {
         refused
     }
 
-    /// Appends a batch from a coordinator of this node: its own records or a transaction marker. The result signals the commit.
+    /// Appends a batch on behalf of a coordinator on this node: its own records or a transaction marker. The caller can use the result to
+    /// wait until the batch is committed.
     pub fn append_as_coordinator(
         self: &Arc<Self>,
         runtime: &Runtime,
@@ -451,7 +453,7 @@ impl Partition {
         };
         let (place, bytes, log_append_time_ms) = match appended {
             Ok(Append::Appended(place)) => (place, batch.len() as u64, log_append_time_ms),
-            // Return the original batch's timestamp, as Apache Kafka does even for CreateTime topics.
+            // For a duplicate batch, return the original's timestamp as the log append time, as Kafka does even for CreateTime topics.
             Ok(Append::Duplicate(place)) => (place, 0, place.max_timestamp),
             Err(error) => {
                 return (Err(self.append_failed(error, batch.len()).at(log_start_offset)), Wakes::default());
@@ -475,8 +477,9 @@ impl Partition {
         (Ok(Appended { base_offset, log_append_time_ms, log_start_offset, commit }), wakes)
     }
 
-    /// Schedules the sync of `bytes` appended up to offset `end`, with an urgency that depends on acks, topic settings and waiting
-    /// fetches. Commits the records if that needs no sync. Returns a receiver for the commit if the producer waits for it.
+    /// Schedules the disk sync for an append of `bytes` bytes that ends at offset `end`. The sync's priority depends on acks, topic
+    /// settings and waiting fetches. Records that can be committed without a sync are committed at once. If the producer waits for the
+    /// commit, returns a channel that reports it.
     fn start_commit(
         self: &Arc<Self>,
         state: &mut State,

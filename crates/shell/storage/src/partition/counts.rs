@@ -16,7 +16,7 @@ use headwater_runtime::metrics::Counter;
 /// A partition's counters since it was opened, or a sum over partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Records that producers sent, those of repeated batches included.
+    /// The number of records that producers sent, including those in duplicate batches.
     pub messages_in: u64,
     /// Bytes of the produced batches.
     pub bytes_in: u64,

@@ -173,7 +173,8 @@ impl Partition {
         })
     }
 
-    /// Schedules a sync of the appended records in disk mode, and advances the high watermark as far as possible without it.
+    /// Schedules an fsync of the follower's newly appended records, if the topic acknowledges writes only once they are on disk. Advances
+    /// the high watermark as far as is possible before that sync.
     fn start_sync(self: &Arc<Self>, state: &mut State, bytes: u64, now_ms: i64) -> Wakes {
         if bytes > 0 {
             state.unflushed_since_ms.get_or_insert(now_ms);
@@ -329,7 +330,7 @@ impl State {
     pub(super) fn follow_log_start(&mut self) {
         if let Some(leader) = self.leader {
             let start = leader.log_start_offset.min(self.high_watermark);
-            // Ignore the error: a log that has failed reports it again at the next append.
+            // Ignore a failure to advance the log start offset: a failed log returns its error again at the next append.
             let _ = self.log.increase_log_start_offset(start);
         }
     }

@@ -15,7 +15,8 @@ use headwater_base::{LeaderEpoch, NodeId, Offset, planted};
 
 use super::{Partition, Role, State};
 
-/// How many handovers without a repair cause no backoff. The next leader may be damaged too, while a later one is complete.
+/// How many times a replica with a damaged log may give up leadership without a backoff, until it is repaired. More than one is allowed
+/// because the next leader may be damaged too, while a later one has a complete log.
 const HANDOVERS_WITHOUT_BACKOFF: u32 = 2;
 /// The initial backoff between a damaged leader's attempts to give up leadership, after `HANDOVERS_WITHOUT_BACKOFF` attempts. It doubles
 /// each time, because the log may be impossible to repair.
@@ -27,8 +28,8 @@ pub(super) const MIN_TENURE_MS: u64 = 3_000;
 /// How long the leader takes a follower's failed fetch as evidence that the follower lacks that offset. A follower that still lacks it
 /// retries within this time.
 const FAILED_FETCH_EXPIRY_MS: u64 = 12_000;
-/// How much longer, per damaged range, a leader remembers a follower's failed fetches. Each further range lengthens the interval before
-/// the follower retries the same one.
+/// A leader remembers for a limited time that a follower's fetch of a damaged offset failed. This much is added to that time for each
+/// damaged range, because with more ranges the follower retries each one less often.
 const EXPIRY_PER_RANGE_MS: u64 = 200;
 
 /// Why a replica should leave the ISR.
@@ -52,7 +53,7 @@ pub enum HandoverOutcome {
     Retry,
 }
 
-/// A follower's fetch of the first offset of one of the leader's damaged ranges.
+/// A follower's fetch that failed because its offset is the start of a damaged range in the leader's log.
 struct FailedFetch {
     follower: NodeId,
     offset: Offset,
@@ -61,7 +62,7 @@ struct FailedFetch {
 
 #[derive(Default)]
 pub(super) struct Handover {
-    /// The latest failed fetch of each follower and range since this replica was elected.
+    /// For each follower and damaged offset range, the latest fetch that this replica could not serve since it became the leader.
     failed_fetches: Vec<FailedFetch>,
     /// The number of leadership handovers after which the new leader did not repair this replica's damaged log.
     failed_repairs: u32,
@@ -90,8 +91,9 @@ impl Handover {
         self.draining == Some(epoch)
     }
 
-    /// Starts the new leader's minimum tenure, unless its log is damaged and the ISR has another replica, so that it can hand over
-    /// immediately. That exception applies only once: if the leadership returns, the other replicas may be damaged too.
+    /// Starts the minimum period for which a newly elected leader keeps the leadership. A leader with a damaged log and another ISR
+    /// member may instead hand over immediately. It may do so only once: if the leadership returns, the other replicas may be damaged
+    /// too.
     pub(super) fn elected(&mut self, now_ms: u64, is_damaged: bool, isr_size: usize) {
         self.failed_fetches.clear();
         if !is_damaged || isr_size < 2 || self.has_handed_over {
@@ -139,7 +141,7 @@ impl Partition {
         self.directory.load().is_full()
     }
 
-    /// Why this replica should not be in the ISR, or not lead.
+    /// Returns the reason why this replica should leave the ISR or give up leadership, if any: a full disk or a damaged log.
     #[must_use]
     pub fn impairment(&self) -> Option<Impairment> {
         let state = self.state();
@@ -189,9 +191,9 @@ impl Partition {
         }
     }
 
-    /// Records that the leader responded to a repair fetch, with records or a read error. Only now does this replica's last leadership
-    /// handover count toward the handover back-off, because a preferred leader can be re-elected before it has had time to repair its
-    /// log.
+    /// Counts an attempt to repair this damaged replica, once the leader has responded to its repair fetch with records or a read error.
+    /// Only the first attempt after each leadership handover counts, and too many make the replica back off before its next handover. A
+    /// handover alone does not count, because a preferred leader can be re-elected before it has had time to repair its log.
     pub fn count_repair_attempt(&self) {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         if std::mem::take(&mut state.handover.awaits_repair) {
@@ -202,7 +204,8 @@ impl Partition {
         }
     }
 
-    /// Records that this leader could not read `offset` for a follower, which therefore lacks it too.
+    /// Records that this leader could not serve a follower's fetch at the damaged `offset`. The fetch shows that the follower has no
+    /// intact copy of that offset either.
     pub fn note_failed_fetch(&self, follower: NodeId, offset: Offset) {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         let offsets = state.repair_offsets();
@@ -216,7 +219,8 @@ impl Partition {
 }
 
 impl State {
-    /// Whether this replica leads, and an in-sync follower may have the start of one of its damaged ranges.
+    /// Whether this replica is the leader and could repair its log from an in-sync follower: one that may have the first offset of a
+    /// range that is damaged here.
     fn may_have_repair_source(&self, now_ms: u64) -> bool {
         let Some(leading) = &self.leading else { return false };
         let isr = leading.isr();
@@ -228,8 +232,8 @@ impl State {
         })
     }
 
-    /// The error for a read of a damaged range: retriable while another replica may serve it or it is about to be skipped, and final
-    /// otherwise.
+    /// Returns the error code for a read of a damaged log range. It is the retriable KAFKA_STORAGE_ERROR if another replica may still
+    /// serve the range or the range is about to be skipped, and otherwise CORRUPT_MESSAGE.
     pub(super) fn damage_error(&self, now_ms: u64) -> ErrorCode {
         let Role::Leader { epoch, .. } = self.role else { return ErrorCode::KafkaStorageError };
         let will_hand_over = self.handover.attempts == 0 && self.may_have_repair_source(now_ms);

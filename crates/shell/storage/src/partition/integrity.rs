@@ -24,7 +24,7 @@ pub struct SegmentScrub {
 }
 
 impl SegmentScrub {
-    /// The offset after the segment.
+    /// The end offset (exclusive) of the inspected segment.
     #[must_use]
     pub fn end_offset(&self) -> Offset {
         self.inspection.end_offset()
@@ -48,8 +48,8 @@ impl Stalls {
         }
     }
 
-    /// How thoroughly to verify a read. After a follower first repeats a fetch, the read is verified completely, however recent its
-    /// bytes are.
+    /// Chooses how thoroughly to verify the batches read at offset `from`. When a follower first repeats a fetch at that offset, it may
+    /// have received corrupt data, so they are verified fully even if they were written recently.
     pub(super) fn verification(&self, from: Offset) -> Verification {
         let is_suspect = self.0.iter().any(|(_, offset, repeats)| *offset == from && *repeats == 1);
         if is_suspect { Verification::Full } else { Verification::ByAge }
@@ -99,8 +99,8 @@ impl Partition {
         }))
     }
 
-    /// Verifies about `max_bytes` more of a segment, and returns how many: 0 when it is done or no longer part of the log. Runs on an
-    /// I/O thread.
+    /// Verifies about `max_bytes` more bytes of a segment, and returns the number verified: 0 if the segment is finished or no longer
+    /// part of the log. Runs on an I/O thread.
     ///
     /// # Errors
     /// I/O errors.
@@ -189,8 +189,8 @@ impl Partition {
 }
 
 impl State {
-    /// Fails if a range of missing batches ends at `end` and there are other replicas. A follower's leader epoch may then be unknown here
-    /// only because of that loss, and reporting a divergence would make the follower truncate its copy of those batches.
+    /// Fails if this log has lost the batches just before `end`, unless it is the only replica. A follower's last leader epoch may have
+    /// been lost with them. Reporting that as a divergence would make the follower truncate its own copy of those batches.
     pub(super) fn check_epochs_known(&self, end: Offset) -> Result<(), LogError> {
         let missing = self.log.damage().into_iter().find(|it| it.is_missing() && it.offsets.end == end);
         missing

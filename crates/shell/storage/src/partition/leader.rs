@@ -117,8 +117,8 @@ impl State {
 }
 
 impl Partition {
-    /// Records a fetch by the follower on `node`. It counts only in `epoch`: in a later one, this log may have different records below
-    /// the fetch offset.
+    /// Updates a follower's replication progress from its Fetch request. The update applies only if `epoch` is still the leader epoch,
+    /// because in a later epoch this log may have different records below the fetch offset.
     ///
     /// # Errors
     /// NOT_LEADER_OR_FOLLOWER if `node` has no replica or this node is not the leader; a leader epoch mismatch.
@@ -217,7 +217,8 @@ impl Partition {
         state.log.log_end_offset()
     }
 
-    /// Whether each replica that may lead next has the records below `end`. True if this node is not the leader.
+    /// Whether every replica that could become the next leader has all records below the offset `end`. True if this node is not the
+    /// leader.
     #[must_use]
     pub fn is_replicated_to(&self, end: Offset) -> bool {
         let state = self.state();

@@ -11,8 +11,8 @@ use super::{Partition, PartitionSettings};
 use crate::checkpoints::{CheckpointedLog, Checkpoints, Stopped};
 
 impl Partition {
-    /// Applies new settings. Returns true if they abort any running compaction, which makes no more changes once the caller has
-    /// acquired [`Partition::reshaping`].
+    /// Applies new settings to the partition. Returns true if the compaction settings changed, which aborts any running compaction. The
+    /// caller can acquire the lock [`Partition::reshaping`] to be sure that the compaction makes no more changes.
     pub fn configure(&self, settings: PartitionSettings) -> bool {
         let terms = settings.compaction_settings();
         let mut state = self.state();

@@ -25,7 +25,8 @@ impl Partition {
         self.state().must_skip_missing()
     }
 
-    /// Lets the only replica continue without its missing batches, as it does when its log is opened. Runs on an I/O thread.
+    /// Accepts the loss of missing batches when this is the partition's only replica, so that the rest of the log can be served. Opening
+    /// the log does the same. Runs on an I/O thread.
     pub fn skip_missing(self: &Arc<Self>, now_ms: i64) {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
         let mut state = self.state();
@@ -50,8 +51,8 @@ impl Partition {
         }
     }
 
-    /// Replaces the offsets of a damaged range that are before `end` with batches that have no records. It never changes a valid
-    /// batch. Runs on an I/O thread.
+    /// Accepts the loss of a damaged range's records below offset `end` by filling their offsets with empty batches. Valid batches are
+    /// never changed. Runs on an I/O thread.
     ///
     /// # Errors
     /// This replica is not the leader; OFFSET_OUT_OF_RANGE if the offset before `end` is not damaged; POLICY_VIOLATION, with the

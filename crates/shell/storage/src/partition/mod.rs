@@ -94,8 +94,8 @@ pub struct Partition {
     /// Held while segments are removed or replaced: by retention, each compaction chunk, and the end of a move. Acquired before all
     /// other locks.
     reshaping: Mutex<()>,
-    /// Held while a follower's log is truncated outside the state lock, so that the replica cannot become leader while a substitute log
-    /// is installed.
+    /// A lock that is held while a follower truncates its log. The log is moved out of the partition's state for that time, so this lock
+    /// keeps the replica from becoming leader until the log is back.
     cutting: Mutex<()>,
 }
 
@@ -241,7 +241,8 @@ impl Partition {
         lock(&self.reshaping)
     }
 
-    /// Waits for a running sync and blocks new ones. If the partition is closed, no sync starts afterwards.
+    /// Takes the partition's sync lock, which waits for a running disk sync and blocks new ones. If the partition is closed, no sync
+    /// starts after the lock is released.
     pub(crate) fn syncing(&self) -> MutexGuard<'_, ()> {
         lock(&self.syncing)
     }

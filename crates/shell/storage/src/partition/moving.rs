@@ -28,8 +28,8 @@ pub enum Copied {
     BeginsAfter(Box<LogPrefix>),
     /// The source log ends at this offset, which is before the future replica's log end offset.
     EndsAt(Offset),
-    /// The future replica has diverged because the source log was truncated as a follower. Holds the end of the last leader epoch that
-    /// both logs may share.
+    /// The future replica has diverged from the current log, which was truncated while this replica was a follower. Holds the end of the
+    /// last leader epoch that both logs may share.
     PartsAt(LogEnd),
     /// The partition is offline.
     Closed,
@@ -39,7 +39,7 @@ pub enum Copied {
 pub enum Swapped {
     /// The partition is now in the target directory.
     Done,
-    /// The switch was not made, for example because the partition is closed or the copy differs from the log.
+    /// The future replica did not replace the current log, for example because the partition is closed or the two logs differ.
     Refused(&'static str),
 }
 
@@ -100,9 +100,9 @@ impl Partition {
         Ok(if bytes.is_empty() { Copied::Nothing } else { Copied::Batches(bytes) })
     }
 
-    /// The offset up to which a future replica matches this log: this log's end offset for the future replica's last epoch, or the log
-    /// start offset if that is unknown. It counts as unknown for a replicated compacted log, whose epochs can start too late to show a
-    /// divergence.
+    /// Returns the offset up to which a future replica matches this log: this log's end offset for `epoch`, the future replica's last
+    /// leader epoch. Returns the log start offset if that is unknown, or if the log is compacted and replicated, since its recorded epoch
+    /// start offsets can then be too high to reveal a divergence.
     #[must_use]
     pub fn end_of_copied_epoch(&self, epoch: Option<LeaderEpoch>) -> Offset {
         let state = self.state();
@@ -137,7 +137,7 @@ impl Partition {
         self.directory().io.submit_now(Box::new(move || partition.run_append_queue(&runtime)));
     }
 
-    /// Whether no sync is running or pending. Makes a pending sync urgent.
+    /// Returns true if the log has no running or pending sync. As a side effect, expedites a pending sync.
     #[must_use]
     pub fn is_at_rest(self: &Arc<Self>) -> bool {
         let mut state = self.state();
@@ -145,8 +145,8 @@ impl Partition {
         state.sync == SyncState::Clean
     }
 
-    /// Replaces the log with its future replica. Appends must be paused, syncs finished, and the copy durable. `open` returns the
-    /// copy's log after giving its directory the partition's name.
+    /// Replaces the log with its future replica. Appends must be paused, syncs finished, and the future replica durable. The callback
+    /// `open` must rename the future replica's directory to the partition's name and return its log.
     ///
     /// # Errors
     /// The error from `open`; the partition is unchanged.
@@ -190,7 +190,8 @@ impl Partition {
 }
 
 impl State {
-    /// The diverging epoch that a leader would return to a follower at the copy's end, if any. Only replicated logs are ever truncated.
+    /// Checks whether a future replica whose log ends at `copy` has diverged from this log, and returns the diverging epoch as a leader
+    /// would to a follower. Only replicated logs are ever truncated.
     fn diverging_epoch(&self, copy: LogEnd) -> Option<LogEnd> {
         if (self.cuts == 0 && self.is_only_replica()) || copy.offset <= self.log.log_start_offset() {
             return None;

@@ -70,9 +70,9 @@ pub struct PartitionRead {
     pub aborted: Vec<AbortedTransaction>,
     /// The diverging epoch and its end offset: the client's records after it are not in this log (KIP-595).
     pub diverging: Option<(LeaderEpoch, Offset)>,
-    /// The consumer is to read from this broker instead.
+    /// The preferred read replica (KIP-392): the broker that the consumer should fetch from instead of this one.
     pub preferred_replica: Option<NodeId>,
-    /// Whether records above the read's bound only need a sync to become visible.
+    /// Whether the log has further records that this read could not return only because they are not yet synced to disk.
     pub unsynced: bool,
     /// Whether the records are being downloaded from remote storage.
     pub is_downloading: bool,
@@ -128,14 +128,14 @@ pub struct Offsets {
     pub high_watermark: Offset,
     /// The offset below which all transactions are complete.
     pub last_stable: Offset,
-    /// The start offset of the leader epoch. After a kill it is above the high watermark until the recovered records are synced; the
-    /// previous high watermark is unknown during that time.
+    /// The start offset of the current leader epoch. After an unclean shutdown it exceeds the high watermark until the recovered records
+    /// are synced. During that time, the high watermark from before the restart is unknown.
     pub epoch_start: Offset,
 }
 
 impl Partition {
-    /// Reads for a fetch, and may block on the disk. With `park`, the fetch is registered to be woken at the next progress, atomically
-    /// with the read.
+    /// Reads records for a Fetch request, and may block on the disk. If `park` is given, that waiting fetch is also registered,
+    /// atomically with the read, to be woken when the partition next advances.
     pub fn read(self: &Arc<Self>, request: &ReadRequest, park: Option<&Arc<ParkedFetch>>) -> PartitionRead {
         self.read_in(ReadMode::MayWait, request, park).expect("only a read that must not wait is not cached")
     }
@@ -160,8 +160,8 @@ impl Partition {
         Ok(PartitionRead::error(ErrorCode::KafkaStorageError))
     }
 
-    /// One attempt at a read. `None` means retry: the segment was replaced or removed since the read was planned, or it was just
-    /// `inspected` for damage, which happens once per read.
+    /// Tries once to read from the partition. Returns `None` if the caller must retry: either the segment was replaced or removed during
+    /// the read, or it has just been checked for damage. `inspected` limits that check to once per read.
     fn try_read(
         self: &Arc<Self>,
         mode: ReadMode,
@@ -196,7 +196,7 @@ impl Partition {
             }
             (planned.0, planned.1, state.cuts)
         };
-        // Skip the lookup if the request allows no bytes.
+        // Return without reading the log if the request's size limit is 0 and it does not require at least one batch.
         let Some(plan) = plan.filter(|_| request.max_bytes > 0 || request.min_one_batch) else {
             return Ok(Some(read));
         };
@@ -421,7 +421,8 @@ impl Partition {
 }
 
 impl State {
-    /// Validates and plans a read, without the file lookup.
+    /// Validates a read request against the partition's offsets and plans the read. Locating the batches in the segment files is left to
+    /// the caller.
     fn plan(&self, request: &ReadRequest) -> Result<(PartitionRead, Option<ReadPlan>), ReadError> {
         let (high_watermark, log_start_offset) = (self.high_watermark, self.log.log_start_offset());
         let last_stable_offset = self.log.last_stable_offset(high_watermark);

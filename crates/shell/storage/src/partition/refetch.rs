@@ -12,7 +12,8 @@ use headwater_replica::{Evidence, LogEnd, Proof, Tail};
 
 use super::{FollowError, Following, LeaderOffsets, Partition, State};
 
-/// Pause after the last damaged range was fetched without a repair, and between two requests for the leader's log start offset.
+/// How long a follower pauses after fetching the last damaged range of its log without repairing it. Also the pause between two requests
+/// for the leader's log start offset.
 const RETRY_MS: u64 = 5_000;
 /// The pause between two fetches that repair a damaged log. It allows a normal fetch in between, which keeps the follower in the ISR.
 const CONTINUE_MS: u64 = 50;
@@ -99,8 +100,8 @@ impl Partition {
         }
     }
 
-    /// Checks whether the log is a prefix of the leader's, using a response without divergence to a fetch at `from`. Returns whether
-    /// records may be appended.
+    /// Checks whether this follower's log is a prefix of the leader's, given the response to a fetch at offset `from` that reported no
+    /// diverging epoch. Returns whether the fetched records may be appended.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -161,13 +162,14 @@ impl Partition {
         }
         state.follow_log_start();
         if state.reconciliation.proof(epoch) == Some(Proof::Probe) {
-            // Restart the comparison with the leader's log, because the leader may have deleted the record that was to be compared.
+            // Restart the check that this follower's log matches the leader's, because the leader may have deleted the record that was to
+            // be compared.
             state.reconciliation.forget_proof();
         }
         Ok(())
     }
 
-    /// Delays the next repair or log start fetch.
+    /// Delays the follower's next fetch to repair its damaged log or to learn the leader's log start offset.
     pub fn postpone_refetch(&self) {
         let mut state = self.state();
         let ranges = state.log.damage().len().max(1);
@@ -177,7 +179,7 @@ impl Partition {
         reconciliation.not_before_ms = self.now_ms() + if has_tried_all { RETRY_MS } else { CONTINUE_MS };
     }
 
-    /// Repairs the damage at `from` with what the leader returned for that offset. Runs on an I/O thread.
+    /// Repairs the damaged log range at offset `from` with the batches fetched from the leader. Runs on an I/O thread.
     ///
     /// # Errors
     /// See [`FollowError`].

@@ -13,8 +13,8 @@ use super::{Partition, State};
 /// How long a damaged preferred replica stays out of the ISR after a leader election or a partial repair. That is long enough for a
 /// damaged leader to hand over its leadership.
 const PROGRESS_TIMEOUT_MS: u64 = 2 * MIN_TENURE_MS;
-/// How long the ISR may stay too small before this damaged replica is needed in it again. That leaves time for another damaged replica to
-/// rejoin after handing over its leadership.
+/// How long the ISR may stay too small before a preferred replica with a damaged log stops deferring its return to the ISR. The delay
+/// lets another damaged replica, which has just handed over its leadership, rejoin first.
 const SMALL_ISR_TIMEOUT_MS: u64 = 1_500;
 
 /// The state that decides how long a damaged preferred replica stays out of the ISR although it has caught up. Times are monotonic.
@@ -27,8 +27,8 @@ pub(super) struct Rejoin {
 }
 
 impl Rejoin {
-    /// Tracks, from new partition metadata, whether `node` is the preferred leader but outside the ISR, and whether the ISR is too small
-    /// without it: fewer than `min_isr` other members, or fewer than two.
+    /// Updates two conditions from new partition metadata: whether `node` is the preferred leader but outside the ISR, and whether the
+    /// ISR is too small without `node`. Too small means fewer than `min_isr` other members, or fewer than two.
     pub(super) fn registered(
         &mut self,
         node: NodeId,

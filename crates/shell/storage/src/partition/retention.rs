@@ -13,7 +13,7 @@ use crate::log_directory::LogDirectory;
 
 /// Segments that were removed from a log. Their files are renamed, and are deleted after a delay for readers.
 pub struct Retired {
-    /// The log directory of the files.
+    /// The log directory that contains the files of the removed segments.
     pub directory: Arc<LogDirectory>,
     /// The files to delete.
     pub removal: Removal,
@@ -48,8 +48,8 @@ impl Partition {
                 (deletable, removal, state.log.size_bytes()?)
             };
             self.say(reason, &deletable, left);
-            // Checkpoint the log start offset now: a tiered log reads it only from there, and tiering may be enabled before the log is
-            // reopened. Continue after a failure, so that retention still frees space.
+            // Checkpoint the log start offset now: tiering may be enabled before the log is reopened, and a tiered log reads that offset
+            // only from the checkpoint. Continue after a failure, so that retention still frees space.
             if self.settings.load().tier.is_available
                 && let Err(error) = self.checkpoint_log_start()
             {

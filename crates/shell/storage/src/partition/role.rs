@@ -53,8 +53,8 @@ impl Partition {
         self.state().role
     }
 
-    /// Assumes the role that the metadata gives `node`, the local node. A new leader epoch is recorded at the log end even before it
-    /// has records, because consumers request the end offset of the previous epoch.
+    /// Makes the local replica on `node` a leader or a follower, according to the partition's metadata. A new leader epoch is recorded at
+    /// the log end offset even before it has records, because consumers request the end offset of the previous epoch.
     pub fn follow_registration(&self, node: NodeId, registration: &Registration) -> Wakes {
         let epoch = registration.leader_epoch;
         let leads = registration.leader == node;
@@ -87,7 +87,8 @@ impl Partition {
                 let epoch_start = latest.map_or(Offset::ZERO, |latest| latest.start_offset);
                 (state.leader, state.leading) = (None, None);
                 state.lead_replicas(node, registration, &settings, now_ms);
-                // Becoming leader fails no requests that wait for a commit, because their records are still in the log.
+                // Requests that wait for a commit keep waiting when this replica becomes the leader, because their records are still in
+                // the log.
                 let _ = state.assume(Role::Leader { epoch, epoch_start });
                 let held = self.held_end(&state);
                 state.advance_to(held)
@@ -131,13 +132,15 @@ impl Partition {
 }
 
 impl State {
-    /// Changes the role; the only place where leadership begins or ends. Returns the waiters that the change has failed.
+    /// Sets the replica's role to leader, follower or offline. This is the only place where leadership begins or ends. Returns the
+    /// waiting requests that fail because of the change.
     fn assume(&mut self, role: Role) -> Wakes {
         if !self.is_offline() {
             self.role = role;
         }
         match self.role {
-            // On a leader, requests that wait for a commit keep waiting, because their records are still in the log.
+            // If the replica is still the leader, requests keep waiting for their records to be committed, because those are still in the
+            // log.
             Role::Leader { .. } => Wakes::default(),
             Role::Follower { .. } => self.waiters.failed(ErrorCode::NotLeaderOrFollower),
             Role::Offline { why } => self.waiters.failed(why),

@@ -13,7 +13,7 @@ use headwater_runtime::Runtime;
 use super::PartitionSettings;
 use crate::log_directory::{LogDirectory, Threads};
 
-/// A log directory in memory.
+/// Creates an in-memory log directory for tests.
 #[must_use]
 pub fn directory(runtime: &Runtime, path: &str) -> Arc<LogDirectory> {
     let pool = |name| runtime.io_pool(name, 1, 8).expect("threads");

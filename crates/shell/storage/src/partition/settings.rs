@@ -7,9 +7,10 @@ use headwater_log::LogConfig;
 use headwater_records::validate::{Rules, decompressed_limit};
 use headwater_records::{Codec, Compression};
 
-/// Maximum number of zero bytes that a log with small syncs writes ahead of its appends.
+/// The maximum number of bytes that are preallocated with zeros beyond the end of a log whose syncs each write little data.
 const HEADROOM_BYTES: u32 = 1 << 20;
-/// Maximum space that a log with large syncs reserves ahead of its appends.
+/// The maximum disk space that is preallocated after the end of a log by reserving blocks. This method is used for logs that write a lot
+/// of data per fsync.
 const RESERVE_BYTES: u32 = 32 << 20;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -52,7 +53,7 @@ impl PartitionSettings {
         }
     }
 
-    /// Whether this node's replica sends to others at the throttled rate.
+    /// Whether `leader.replication.throttled.replicas` includes this node's replica of the partition.
     #[must_use]
     pub fn is_throttled_leader(&self, partition: PartitionIndex, node: NodeId) -> bool {
         self.topic.leader_throttled_replicas.has(partition, node)
@@ -64,8 +65,8 @@ impl PartitionSettings {
         self.topic.follower_throttled_replicas.has(partition, node)
     }
 
-    /// Whether acks=all requires records to be synced to disk. A `headwater.copy` topic is always synced, because its source may be
-    /// gone after the promotion.
+    /// Whether acks=all requires records to be synced to disk. This is always true for a topic that is being copied from elsewhere
+    /// (`headwater.copy`), because the source may be gone once the copy becomes a normal topic.
     #[must_use]
     pub fn acks_on_disk(&self) -> bool {
         self.topic.headwater_acks_all == AcksAll::Disk || self.topic.headwater_copy
@@ -96,8 +97,8 @@ impl PartitionSettings {
     #[must_use]
     pub fn log_config(&self) -> LogConfig {
         let topic = &self.topic;
-        // Disable time and size retention without the `delete` cleanup policy, and for a `headwater.copy` topic, whose writer sets the
-        // log start offset. Only segments below that offset are then removed.
+        // Disable time- and size-based retention if `cleanup.policy` lacks `delete`, or for an offset-preserving copy (`headwater.copy`),
+        // whose writer sets the log start offset. Only segments below the log start offset are then removed.
         let unless_kept = |limit| if topic.cleanup_delete && !topic.headwater_copy { limit } else { -1 };
         let segment_bytes = u32::try_from(topic.segment_bytes).unwrap_or(u32::MAX);
         // The active segment is never compacted, so it must roll within `max.compaction.lag.ms`.

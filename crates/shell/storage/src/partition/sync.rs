@@ -142,9 +142,9 @@ impl Partition {
         }
     }
 
-    /// Closes the files of a log whose records are all synced; they are reopened on demand. This may write index entries without a
-    /// sync; the next checkpoint's sync reports any error. If no descriptor is available, the entries stay buffered and no warning is
-    /// logged.
+    /// Closes the files of a log whose records are all synced; they are reopened on demand. Buffered index entries may be written without
+    /// a sync, and the next checkpoint's sync reports any error. If no file descriptor is available to write them, they stay buffered and
+    /// no warning is logged.
     pub fn rest(&self) {
         let state = self.state();
         if state.check_open(self).is_ok()

@@ -66,7 +66,8 @@ impl Partition {
         })
     }
 
-    /// Adds the leader epochs of remote records that the log has lost, newest first.
+    /// Restores the leader epochs of records in remote storage that are missing from the log's epoch cache. `earlier` lists them newest
+    /// first.
     pub fn restore_remote_epochs(&self, view: &LogView, earlier: &[EpochEntry]) {
         let mut state = self.state();
         if state.matches(self, view) {
@@ -74,7 +75,8 @@ impl Partition {
         }
     }
 
-    /// Waits until an append needs a producer's earlier batches from remote storage.
+    /// Waits until an append needs a producer's earlier batches from remote storage for duplicate detection, and returns the search to
+    /// run.
     pub async fn next_batch_search(&self) -> BatchSearch {
         loop {
             if let Some(search) = self.state().log.take_batch_search() {
@@ -112,8 +114,8 @@ impl Partition {
         directory.checkpoints.write_starts(&*directory.disk, [Arc::clone(self)])
     }
 
-    /// Applies local retention, given that all local records below `tiered_end` are in remote storage. It deletes only segments
-    /// below `deletable_end`, and on a full disk all of those.
+    /// Applies local retention to a tiered partition whose records below `tiered_end` are all in remote storage. Only segments below
+    /// `deletable_end` may be deleted. If the disk is full, all of those are deleted regardless of the retention limits.
     ///
     /// # Errors
     /// I/O errors.
@@ -179,7 +181,7 @@ impl Partition {
         Ok(Some(start).filter(|start| *start > state.log.local_start_offset()))
     }
 
-    /// Describes the segments with records from `tiered_end` on.
+    /// Describes the local segments that are not yet copied to remote storage: those with records at or after `tiered_end`.
     ///
     /// # Errors
     /// I/O errors.
@@ -188,7 +190,7 @@ impl Partition {
         self.inspected(uncopied)
     }
 
-    /// Closes the active segment, so that its records can be copied.
+    /// Rolls the active segment, so that its records can be uploaded to remote storage.
     ///
     /// # Errors
     /// I/O errors.
@@ -198,7 +200,8 @@ impl Partition {
         if state.matches(self, view) { state.log.roll(now_ms) } else { Ok(()) }
     }
 
-    /// Verifies and indexes the closed segment with offset `from`, without blocking appends. `None` if it has unstable records.
+    /// Prepares the closed segment that contains offset `from` for upload by verifying and indexing it, without blocking appends. Returns
+    /// `None` if the segment extends past the last stable offset.
     ///
     /// # Errors
     /// I/O errors and damage.
@@ -213,8 +216,8 @@ impl Partition {
         }
     }
 
-    /// The aborted transactions that began before `upper` and have their marker in the local log, from `from` on. `None` if that
-    /// offset is no longer local.
+    /// Returns the aborted transactions that began before offset `upper` and whose abort marker is at or after offset `from`. Returns
+    /// `None` if `from` is no longer in the local log.
     ///
     /// # Errors
     /// I/O errors, or a missing range that may hold a marker.
@@ -238,7 +241,8 @@ impl Partition {
         Ok(Some(aborted).filter(|_| !state.is_being_cut()))
     }
 
-    /// Deletes a follower's log and continues after the records that the leader of `epoch` has in remote storage.
+    /// Deletes a follower's local log and restarts it at the first offset after the records that the leader of `epoch` has in remote
+    /// storage.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -248,7 +252,8 @@ impl Partition {
         prefix: LogPrefix,
         now_ms: i64,
     ) -> Result<(), FollowError> {
-        // Checkpoint the log start offset before a later segment exists, without lowering the high watermark meanwhile.
+        // Checkpoint the new log start offset before creating the local segment that follows the remote records. Do so without lowering
+        // the high watermark in between.
         let (start, mut state) = (prefix.offsets.start, self.state());
         state.check_follows(self, epoch)?;
         let advanced = (start < state.high_watermark).then(|| state.log.increase_log_start_offset(start));

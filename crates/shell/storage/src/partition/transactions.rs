@@ -21,7 +21,7 @@ use super::{Partition, State};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Verification(u64);
 
-/// Maximum number of pending verifications. The oldest is evicted first.
+/// The maximum number of pending transaction verifications (KIP-890). The oldest is evicted first.
 const MAX_KEPT: usize = 10_000;
 
 /// The pending checks with the transaction coordinator that this partition belongs to a producer's transaction, by producer id.
@@ -35,7 +35,7 @@ pub(super) struct Verifications {
 struct Entry {
     verification: Verification,
     epoch: ProducerEpoch,
-    /// Whether the transaction has its own producer epoch; see [`Partition::start_verification`].
+    /// Whether the producer gets a new epoch for each transaction (transaction version 2); see [`Partition::start_verification`].
     epoch_of_its_own: bool,
     lowest_sequence: i32,
 }
@@ -71,8 +71,8 @@ impl Verifications {
         verification
     }
 
-    /// Handles batches replicated from another leader. They invalidate the verifications that their producers started while this node
-    /// led.
+    /// Invalidates the pending transaction verifications of the producers whose batches were just replicated from another leader. Those
+    /// verifications were started while this node was the leader.
     pub(super) fn replicated(&mut self, appended: &[u8]) {
         if self.by_producer.is_empty() {
             return;
@@ -90,7 +90,7 @@ impl Verifications {
         self.by_producer.clear();
     }
 
-    /// Ends a producer's verification after its batch or marker was appended.
+    /// Clears a producer's transaction verification state (KIP-890) after its batch or transaction marker was appended.
     pub(super) fn written(&mut self, written: TransactionalBatch) {
         let entry = self.by_producer.get(&written.producer);
         // Keep a verification whose producer epoch equals the marker's. Under transaction version 2, a marker has the epoch of the next
@@ -169,9 +169,9 @@ impl State {
 }
 
 impl Partition {
-    /// Starts a verification. Call it before sending the verification request to the coordinator. Returns `None` if the transaction is
-    /// already open here and needs none. `epoch_of_its_own` is true under transaction version 2, where each transaction has its own
-    /// epoch.
+    /// Starts verifying that this partition was added to a producer's transaction. Call it before sending the verification request to the
+    /// coordinator. Returns `None` if the transaction is already open in this partition and needs no verification. `epoch_of_its_own` is
+    /// true under transaction version 2, where each transaction has its own epoch.
     #[must_use]
     pub fn start_verification(
         &self,

@@ -27,8 +27,8 @@ pub enum Waiter {
     /// A client's producer. Its wait fails if the ISR falls below `min.insync.replicas`.
     #[default]
     Producer,
-    /// A coordinator or reader, whose wait does not fail when the ISR falls below `min.insync.replicas`. A coordinator has already
-    /// applied its records, which are committed once replicas return.
+    /// A coordinator or reader that keeps waiting for records to be committed even if the ISR falls below `min.insync.replicas`. A
+    /// coordinator has already applied its records, and they are committed once enough replicas rejoin.
     Patient,
 }
 
@@ -109,7 +109,7 @@ impl Waiters {
         receiver
     }
 
-    /// Adds the waiters that this sync completes to `wakes`.
+    /// Handles a completed sync up to offset `durable`, and adds the waiting requests that can now complete to `wakes`.
     pub fn flushed(&mut self, durable: Offset, high_watermark: Offset, wakes: &mut Wakes) {
         let reached = self.flushes_before_commits.partition_point(|commit| commit.end <= durable);
         let synced: Vec<_> = self.flushes_before_commits.drain(..reached).collect();
@@ -138,7 +138,8 @@ impl Waiters {
         !self.deletions.is_empty()
     }
 
-    /// Adds the DeleteRecords waiters that `low_watermark` completes to `wakes`, and drops cancelled ones.
+    /// Moves the delayed DeleteRecords requests whose offset the low watermark has reached to `wakes`, for completion. Cancelled requests
+    /// are dropped.
     pub fn deleted(&mut self, low_watermark: Offset, wakes: &mut Wakes) {
         self.deletions.retain(|(_, sender)| !sender.is_closed());
         let reached = self.deletions.extract_if(.., |(start, _)| *start <= low_watermark);
@@ -163,7 +164,8 @@ impl Waiters {
         wakes.fetches.extend(self.fetches.extract_if(.., |fetch| fetch.of_replica));
     }
 
-    /// Removes and returns the waiting fetches, and the produce requests that the new high watermark commits.
+    /// Handles an advance of the high watermark: removes and returns all waiting fetches, and the waiting produce requests whose records
+    /// are now committed.
     pub fn advanced(&mut self, high_watermark: Offset) -> Wakes {
         let reached = self.producers.partition_point(|commit| commit.end <= high_watermark);
         debug_assert!(

@@ -53,8 +53,8 @@ pub struct LogEvidence {
 }
 
 impl Storage {
-    /// Completes the startup checks. `image` is the metadata with which the logs were opened, and `random` makes the incarnation ID
-    /// unique.
+    /// Completes the startup checks for data loss, and returns the incarnation ID, previous broker epoch and lost replicas for the
+    /// broker's registration. `image` is the metadata with which the logs were opened, and `random` makes the incarnation ID unique.
     pub async fn prepare_registration(self: &Arc<Self>, image: &Image, random: Uuid) -> LogEvidence {
         let incarnation = self.begin_run(image).await.incarnation(random);
         let (lost, found_any) = {
@@ -127,8 +127,8 @@ impl Storage {
         lock(&self.losses).unreported.clear();
     }
 
-    /// This broker's registered epoch, if the incarnation marker file in every log directory shows that all records acknowledged under
-    /// that registration are on disk.
+    /// Returns this broker's epoch from its registration in the metadata, but only if no record acknowledged in that epoch can have been
+    /// lost. The incarnation marker file in every log directory must confirm that those records are on disk.
     fn marked_epoch(&self, image: &Image) -> Option<i64> {
         planted!(self.runtime.planted(), EmptyLastLeaderElected, return None);
         let registration = image.cluster.broker(self.config().node_id)?;
@@ -148,7 +148,8 @@ impl Storage {
         lock(&self.losses).unreported.contains(&id)
     }
 
-    /// Whether a replica that the metadata assigns to this log directory has no partition directory, but may have had one.
+    /// Whether a replica's log may have been lost: no log directory has its partition directory, and the replica cannot be shown to be
+    /// new. `assigned` is its log directory according to the metadata.
     pub(super) fn is_missing(&self, name: &TopicPartition, assigned: Uuid) -> bool {
         let folder = name.to_string();
         if self.data.all().any(|directory| directory.disk.exists(&folder).unwrap_or(false)) {

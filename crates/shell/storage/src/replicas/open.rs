@@ -36,7 +36,8 @@ struct Opening {
 }
 
 impl Opening {
-    /// The offset up to which the checkpoints say that the log was on disk.
+    /// Returns the offset up to which the log was durable according to the checkpoint files: the recovery point, or a later high
+    /// watermark if acks=all waits for the disk.
     fn checkpoint(&self) -> Offset {
         let RecoveryHints { recovery_point, high_watermark, .. } = self.known;
         if self.settings.acks_on_disk() { recovery_point.max(high_watermark) } else { recovery_point }
@@ -44,7 +45,8 @@ impl Opening {
 }
 
 impl Replicas {
-    /// Opens the logs of these topics that are this node's and not open yet, on several threads if they are many.
+    /// Opens the logs of these topics' partitions that are assigned to this node and not yet open. Uses several threads if there are
+    /// many.
     pub(super) async fn open_new(
         &self,
         image: &Image,
@@ -205,7 +207,8 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
     let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
     let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
     let folder = name.to_string();
-    // Also check the disk for the partition's directory: it remains after a failed open, which a later leader epoch retries.
+    // Also check the disk for the partition's directory. An attempt to open the log in an earlier leader epoch may have created it and
+    // then failed.
     let has_folder = known.has_folder || directory.disk.exists(&folder).unwrap_or(false);
     if has_folder && !known.has_folder {
         check_spelling(directory, &folder)?;
@@ -228,7 +231,8 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
             // Rename the directory as a stray and create a new log: it belongs to a deleted topic of the same name, whose deletion did
             // not reach the disk.
             Err(LogError::InconsistentTopicId { found, .. }) => {
-                // A replica that stopped cleanly while in sync had the new topic's directory, so an old copy has replaced it.
+                // Record the directory as lost if the replica stopped cleanly while in sync. It then already had the current topic's
+                // directory, so an old copy must have replaced that directory since.
                 if opening.is_checked && opening.is_electable && known.clean && opening.checkpoint() > Offset::ZERO {
                     storage.note_loss(name, *id, is_replicated, Loss::Directory);
                 }
@@ -303,7 +307,8 @@ fn check_for_losses(
             log = log.skip_lost_end(found, now_ms)?;
         }
     }
-    // A tiered log accepts its losses later, as the leader, because remote storage may have the records and their leader epochs.
+    // If this is the only replica, continue without the lost records. A tiered log defers this until it is the leader, because remote
+    // storage may still have those records and their leader epochs.
     if !is_replicated && !log.is_tiered() {
         for damage in log.damage() {
             tracing::error!(partition = %opening.name, cause = %damage, "the only replica has lost records and continues without them");

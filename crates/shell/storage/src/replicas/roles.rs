@@ -13,7 +13,8 @@ use crate::partition::Partition;
 use crate::partition::table::TopicPartitions;
 
 impl Replicas {
-    /// Applies a topic's roles to its existing and newly opened partitions, and publishes them in the partition table.
+    /// Makes each local replica of `topic`, existing or newly opened, a leader or a follower according to the metadata, and publishes the
+    /// replicas in the node's partition table.
     pub(super) fn follow(
         &self,
         topic: &TopicImage,
@@ -41,8 +42,9 @@ impl Replicas {
                     });
                 }
                 if registration.leader == node && !is_registered && self.is_replicated(registration) {
-                    // Do not lead in the previous process's epoch. Followers may have records of it that a power loss dropped here, and
-                    // new records at the same offsets and epoch would diverge undetected.
+                    // Until this process has registered, do not lead in the leader epoch from before the restart. Followers may have
+                    // records that this broker lost in a power failure, and new records with the same offsets and epoch would diverge
+                    // undetected.
                     let without_leader =
                         Registration { leader: NodeId::NONE, ..Registration::clone(registration) };
                     partition.follow_registration(node, &without_leader).wake();
@@ -62,14 +64,15 @@ impl Replicas {
         });
     }
 
-    /// Whether a replica assigned to the `LOST` directory may report its real log directory again. Until another replica leads, it must
-    /// stay in `LOST`: that marks it as empty in an unclean election, and nothing else stops Apache Kafka's controller from electing it
-    /// cleanly.
+    /// Whether a replica assigned to the `LOST` directory may report its real log directory again. It must stay in `LOST` until another
+    /// replica leads. That assignment tells an unclean election that the replica is empty, and is all that keeps Apache Kafka's
+    /// controller from choosing it in a clean election.
     fn may_leave_lost_directory(&self, registration: &Registration) -> bool {
         let node = self.node_id();
         match registration.directory(node) {
             Some(directory::LOST) => is_replaceable(registration, node) || !self.is_replicated(registration),
-            // Report the real log directory if an unclean election has made this replica the leader and left its directory unassigned.
+            // An unclean election can make this replica the leader with an UNASSIGNED directory. If so, report its actual log directory
+            // to the controller.
             Some(directory::UNASSIGNED) => {
                 registration.leader == node
                     && registration.leader_recovery_state == LeaderRecoveryState::Recovering

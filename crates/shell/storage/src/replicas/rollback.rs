@@ -19,7 +19,8 @@ use crate::log_directory::LogDirectory;
 const FILE: &str = ".headwater_run";
 const PREFIX: &str = "version=0\nrun=";
 const MAX_BYTES: u64 = 64;
-/// The 32-bit prefix that marks a broker incarnation id as carrying the node's run number in its last 32 bits.
+/// The 32-bit prefix that marks a broker incarnation id as containing, in its last 32 bits, the number of times that the broker has
+/// started.
 const TAG: u128 = 0x4857_5255;
 
 /// A counter of broker starts, used to detect a log directory that was restored from an older copy.
@@ -27,8 +28,8 @@ const TAG: u128 = 0x4857_5255;
 pub(super) struct Run(u32);
 
 impl Run {
-    /// A start counter below that of any broker start. It is stored in a log directory that was restored from an old copy, until the
-    /// controller has been informed.
+    /// A sentinel for a log directory's count of broker starts, lower than any real count. It marks a directory that was restored from an
+    /// old copy, until the controller has been informed.
     pub(super) const ROLLED_BACK: Run = Run(0);
 
     pub(super) fn next(self) -> Run {
@@ -71,8 +72,8 @@ impl Run {
     }
 }
 
-/// Whether `directory` was restored from an older copy: `registration` lists it, but its run number or clean shutdown marker predates
-/// that registration. `clean_epoch` is the broker epoch in the marker.
+/// Whether `directory` was restored from an older copy: the broker's `registration` lists it, but its stored broker start counter or its
+/// clean shutdown marker predates that registration. `clean_epoch` is the broker epoch in the marker.
 pub(super) fn is_rolled_back(
     directory: &LogDirectory,
     clean_epoch: Option<i64>,

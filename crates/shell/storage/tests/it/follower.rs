@@ -30,7 +30,7 @@ pub fn follow(partition: &Partition, epoch: i32) {
     partition.follow_registration(sample::NODE, &registration(OTHER, epoch)).wake();
 }
 
-/// Fetched single-record batches from offset `from`, one for each entry of `epochs`.
+/// Builds the record data of a Fetch response: one single-record batch for each leader epoch in `epochs`, starting at offset `from`.
 pub fn fetched(from: i64, epochs: &[i32]) -> Vec<u8> {
     let one = |(offset, epoch): (i64, &i32)| {
         let options = BatchOptions {

@@ -1,4 +1,5 @@
-//! RSASSA-PSS in certificates (RFC 4055). `ring` needs a salt as long as the hash, and OpenSSL 3.0 uses the longest possible.
+//! Verifies RSASSA-PSS signatures in certificates (RFC 4055). The `ring` crate is not enough: it requires a salt as long as the hash,
+//! whereas OpenSSL 3.0 signs with the longest possible salt.
 
 use std::ops::RangeInclusive;
 
@@ -50,7 +51,7 @@ impl Scheme {
         Some(Self { verify, salt_bytes: u16::try_from(parameters.salt_length()).ok()?.into() })
     }
 
-    /// Whether `public_key`, a whole `SubjectPublicKeyInfo`, has signed a certificate.
+    /// Verifies the certificate's RSA-PSS signature with `public_key`, a DER-encoded `SubjectPublicKeyInfo`.
     pub(super) fn verifies(&self, certificate: &Certificate<'_>, public_key: &[u8]) -> bool {
         rsa_key(public_key).is_some_and(|key| (self.verify)(key, self.salt_bytes, certificate))
     }

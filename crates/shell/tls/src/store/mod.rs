@@ -10,7 +10,7 @@ use crate::{Unusable, unusable};
 
 pub(crate) use pkcs12::decrypted_key;
 
-/// The entries of a store.
+/// The entries of a key store or trust store.
 #[derive(Debug, Default)]
 pub(crate) struct Contents {
     /// Private keys with their certificates.

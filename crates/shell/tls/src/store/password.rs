@@ -94,7 +94,7 @@ impl<'a> Password<'a> {
         }
     }
 
-    /// Verifies the MAC of `bytes`. `code` is the content of a `MacData`.
+    /// Verifies the MAC of a PKCS#12 store's contents, `bytes`. `code` is the content of the store's DER-encoded `MacData` structure.
     pub(super) fn check(&self, mut code: &[u8], bytes: &[u8]) -> Result<(), Failed> {
         let mut digest = part(&mut code, SEQUENCE)?;
         let name = object(&mut part(&mut digest, SEQUENCE)?)?;

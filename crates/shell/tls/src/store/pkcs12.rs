@@ -124,7 +124,7 @@ impl Attributes {
 struct Safes {
     keys: Vec<(Attributes, Key)>,
     certificates: Vec<(Attributes, CertificateDer<'static>)>,
-    /// Encrypted safes were skipped because no password was given.
+    /// Whether encrypted sections (safes) of the PKCS #12 file were skipped because no password was given.
     were_skipped: bool,
 }
 

@@ -13,7 +13,8 @@ use x509_parser::x509::{AttributeTypeAndValue, X509Name};
 use super::Role;
 use super::path::Parsed;
 
-/// A distinguished name for comparisons (RFC 5280, 7.1): text without regard to its string type, Unicode form, case and repeated spaces.
+/// A distinguished name normalized for comparison (RFC 5280, 7.1), so that differences in string type, Unicode form, case and repeated
+/// spaces are ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CanonicalName(Vec<Vec<Attribute>>);
 
@@ -48,7 +49,7 @@ impl CanonicalName {
     }
 }
 
-/// The value of an attribute, if it is valid in one of the string types.
+/// Decodes the value of a distinguished name attribute as text; `None` if it is not a valid ASN.1 string.
 fn text(attribute: &AttributeTypeAndValue<'_>) -> Option<String> {
     let bytes = attribute.as_slice();
     let code_points = |width: usize| -> Option<String> {
@@ -172,8 +173,8 @@ fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     }
 }
 
-/// Whether a certificate name overlaps the name constraint `base`. In addition to [`is_within`], a wildcard name overlaps each host that
-/// it matches, and a directory name is also compared as decoded for a Kafka principal.
+/// Whether a certificate name overlaps the name constraint `base`. Beyond the matches of [`is_within`], a wildcard name overlaps each
+/// host that it matches, and a distinguished name is also compared in the decoded form that becomes the Kafka principal.
 fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     match (name, base) {
         (GeneralName::DNSName(pattern), GeneralName::DNSName(host)) if matches_host(pattern, host) => {

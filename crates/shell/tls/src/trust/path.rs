@@ -19,9 +19,9 @@ use super::{Anchor, Role};
 use crate::certificate::Certificate;
 use crate::signatures::{self, SignatureError};
 
-/// The most intermediate CAs in a path; Java's limit where it builds one.
+/// The maximum number of intermediate CAs in a certificate chain. It matches the limit of Java's certification path builder.
 const MAX_INTERMEDIATES: usize = 6;
-/// The most issuers that are tried for one peer, over all paths.
+/// The maximum number of candidate issuer certificates that are tried while validating one peer, across all certification paths.
 const MAX_CANDIDATES: usize = 64;
 
 /// Why a certificate is rejected, as a sentence.

@@ -40,7 +40,8 @@ pub(super) fn check_policies(path: &[&Parsed<'_>]) -> Result<(), Error> {
         }
         left.advance(certificate, is_counted);
     }
-    // An empty policy set stays empty and the explicit-policy counter stays at zero, so one check at the end covers every certificate.
+    // One check at the end covers the whole chain: once the set of valid policies is empty or `explicit_policy` (RFC 5280) reaches zero,
+    // it stays that way.
     if left.explicit_policy == 0 && expected.is_empty() {
         return Err(path[0]
             .rejected("has none of the certificatePolicies that the policyConstraints of its CA require"));

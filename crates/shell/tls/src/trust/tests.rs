@@ -1,4 +1,5 @@
-//! `testdata/trust` has certificates of many kinds, and the peers that Java accepts with each of them as its trust store.
+//! Compares certificate verification with Java's. `testdata/trust` contains many kinds of certificates, and lists which peers Java
+//! accepts when each of them is the trust store.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +28,8 @@ fn said(trusted: &CertificateDer<'static>, shown: &[CertificateDer<'static>]) ->
     format!("{} {}", if is_server { "server" } else { "-" }, if is_client { "client" } else { "-" })
 }
 
-/// Our verdicts where they differ from Java's, which ignores the name constraints of a trusted CA.
+/// The expected results for the certificate chains that Headwater validates more strictly than Java, which ignores the name constraints
+/// of a trusted CA.
 const STRICTER: [(&str, &str); 6] = [
     ("constrained\tconstrained/v3", "- -"),
     ("constrained\tconstrained/v3 constrained", "- -"),

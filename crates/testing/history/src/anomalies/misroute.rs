@@ -1,4 +1,4 @@
-//! A record is read from a partition that it was not sent to.
+//! Detects records that were read from a partition that they were not sent to.
 
 use super::Anomaly;
 use crate::history::History;

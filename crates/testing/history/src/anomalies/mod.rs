@@ -71,7 +71,7 @@ pub const ANOMALIES: &[Anomaly] = &[
     offset_rewind::ROW,
 ];
 
-/// An anomaly that happened.
+/// One occurrence of an anomaly that was found in the recorded client history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
     /// The anomaly's name.

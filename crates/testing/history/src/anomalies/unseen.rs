@@ -1,4 +1,4 @@
-//! No consumer has read an acknowledged record by the end of the run.
+//! Detects the anomaly in which an acknowledged record has not been read by any consumer by the end of the run.
 
 use std::collections::BTreeSet;
 

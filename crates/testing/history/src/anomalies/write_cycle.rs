@@ -1,4 +1,5 @@
-//! G0: two transactions write in opposite orders in two partitions. Kafka does not isolate writes.
+//! Detects a write cycle (anomaly G0): two transactions' records appear in opposite orders in two partitions. Kafka allows this, because
+//! it does not isolate concurrent transactions' writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 

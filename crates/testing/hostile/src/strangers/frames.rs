@@ -25,7 +25,8 @@ const LOGINS: &[(&str, &[&str])] = &[
     ("OAUTHBEARER", &["n,,\x01auth=Bearer eyJhbGciOiJub25lIn0.eyJzdWIiOiJoZWFsdGh5IiwiaWF0IjoxLCJleHAiOjFlMTB9.\x01k=v\x01\x01"]),
 ];
 
-/// Opens one connection per round, and returns how many of them received topic metadata.
+/// Sends a different sequence of hostile frames on a new unauthenticated connection in each round. Returns how many connections wrongly
+/// received topic metadata.
 pub fn send(ports: &Ports<'_>, corpus: &Corpus, rounds: Range<u64>) -> Result<u64, String> {
     let one = |round| {
         let mut random = Random::of("stranger", 0, round);
@@ -40,7 +41,8 @@ pub fn send(ports: &Ports<'_>, corpus: &Corpus, rounds: Range<u64>) -> Result<u6
     rounds.map(|round| one(round).map(u64::from).map_err(|why| format!("round {round}: {why}"))).sum()
 }
 
-/// Positive control: whether the test detects on both listeners that a client with the right password is served.
+/// Whether a client with the correct password is served on both the plaintext and the TLS SASL listener. This shows that the test can
+/// detect a served client.
 pub fn is_served_with_password(ports: &Ports<'_>) -> Result<bool, String> {
     let frames = [handshake(1, "PLAIN"), authenticate(PASSWORD.to_vec()), topics()].concat();
     Ok(as_they_are(ports.sasl, &frames)? && encrypted(ports, &frames)?)

@@ -40,7 +40,7 @@ fn record(kind: u8) -> [u8; 5] {
     [kind, 3, 3, 0x3E, 0x80]
 }
 
-/// A ClientHello that announces 65,000 bytes; its fourth record is incomplete.
+/// Builds an unfinished TLS ClientHello, which declares a length of 65,000 bytes but ends partway through its fourth TLS record.
 fn long_hello() -> Vec<u8> {
     let mut message = vec![1, 0, 0xFD, 0xE8];
     message.resize(MUCH - 1_000, 0);

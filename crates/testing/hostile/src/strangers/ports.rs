@@ -15,7 +15,7 @@ use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 use super::Secured;
 use crate::wire;
 
-/// The SASL/PLAIN credentials of the only user that the broker must have.
+/// The SASL/PLAIN credentials of the test's legitimate client. The broker under test must have this user configured, and needs no other.
 pub const PASSWORD: &[u8] = b"\0healthy\0healthy-secret";
 
 pub type Encrypted = StreamOwned<ClientConnection, TcpStream>;

@@ -28,7 +28,7 @@ use crate::workload::{Stage, Switch, Topic, audit, groups, moves, transactions};
 const REFRESH: Duration = Duration::from_millis(400);
 /// The first producer number used for write probes.
 const PROBING_PRODUCERS: u32 = 100;
-/// The number from which the simulation numbers the producers that write to short-lived topics.
+/// The first producer number that the simulation assigns to producers of short-lived topics.
 const PASSING_PRODUCERS: u32 = 1_000;
 /// The extra time added to consumer group timeouts in cluster simulations, compared with single-node ones.
 const LEEWAY_MS: i32 = 500;

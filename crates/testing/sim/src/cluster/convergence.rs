@@ -33,7 +33,7 @@ pub(super) fn replicas(servers: &[Server]) -> BTreeMap<TopicIdPartition, Replica
     all
 }
 
-/// Describes a node that does not serve, or is fenced.
+/// Returns a message about the first node that is not serving requests or is fenced; `None` if there is no such node.
 pub(super) fn absent(servers: &[Server]) -> Option<String> {
     if let Some(server) = servers.iter().find(|server| server.phase() != Phase::Serving) {
         return Some(format!("node {} is {:?}", server.id(), server.phase()));
@@ -72,7 +72,8 @@ pub(super) fn lack(servers: &[Server]) -> Option<String> {
     ))
 }
 
-/// Describes why an idle cluster has not converged: all replicas committed to the same offset, and no stray partition directories.
+/// Describes why an idle cluster has not converged, or returns `None` if it has. It has converged when each partition's replicas have
+/// committed the same offset and no stray partition directories remain.
 pub(super) fn differences(servers: &[Server]) -> Option<String> {
     let image = newest_image(servers)?;
     for (id, replicas) in replicas(servers) {

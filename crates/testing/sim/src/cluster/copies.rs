@@ -34,8 +34,8 @@ impl Damage {
     /// Whether the corrupted batch is no longer in the replica's segments, because it was repaired, compacted away or deleted.
     pub(super) fn is_gone(&self, server: &Server) -> bool {
         let Some(batch) = &self.batch else {
-            // For missing batches, trust the replica's own report that they are repaired, because its whole log is then compared with the
-            // recorded committed batches.
+            // The injected damage removed batches, so there are no corrupt bytes to search for. Treat it as repaired once the replica
+            // reports no damage. That is safe because the simulation then compares the replica's whole log with the committed batches.
             let replicas = server.broker().map(|broker| broker.partitions.all()).unwrap_or_default();
             return replicas.iter().any(|it| it.name.to_string() == self.folder && it.damage().is_empty())
                 || server.disks().iter().all(|disk| matches!(disk.exists(&self.folder), Ok(false)));

@@ -23,7 +23,8 @@ const BASE_OFFSET_BYTES: u64 = 8;
 /// Bytes at the beginning of a batch that its CRC does not cover.
 const UNCOVERED_BYTES: u64 = 21;
 
-/// Index of the log directory that fails. It does not have the metadata log.
+/// Returns the index of the node's last log directory, which is used for injected disk failures because it does not hold the metadata
+/// log.
 pub(super) fn last(server: &Server) -> usize {
     server.disks().len() - 1
 }
@@ -44,7 +45,8 @@ pub(super) fn clear(server: &Server) {
     }
 }
 
-/// Fills one disk up to the reserve or, as another program would, completely.
+/// Simulates a full disk on a node: free space drops below the broker's reserve, or sometimes runs out entirely, as if another program
+/// had filled the disk.
 pub(super) fn fill(world: &mut World, server: &Server) {
     world.count(|counts| counts.full_disks += 1);
     let disk = world.random.pick(&server.disks());
@@ -57,7 +59,7 @@ pub(super) fn fill(world: &mut World, server: &Server) {
     }
 }
 
-/// Reverts [`fill`]. A node that could not write even its metadata log or its checkpoints may need a restart.
+/// Frees the disk space that [`fill`] used up. A node that could not even write its metadata log or checkpoints may need a restart.
 pub(super) fn make_room(world: &mut World, server: &Server) {
     clear(server);
     if world.out_of_space.remove(&server.id()) {
@@ -75,14 +77,15 @@ pub(super) fn lose(world: &mut World, server: &Server) {
     let one = world.random.below(count as u64) as usize;
     let indexes = if world.random.chance(2) { 0..count } else { one..one + 1 };
     server.kill();
-    // Add a power loss only if all disks were replaced. With a remaining disk, it would be a second fault for records acknowledged before
-    // fsync.
+    // Also simulate a power loss, but only if all disks were replaced. Otherwise it would be a second fault, losing records on the
+    // remaining disks that were acknowledged before fsync.
     if replace(world, server, indexes.clone()) && indexes.len() == count && world.random.chance(2) {
         server.power_loss();
     }
 }
 
-/// Replaces disks of a node that is off, unless they have the last intact copy of a partition, or a vote that the quorum needs.
+/// Replaces disks of a stopped node with empty ones. Returns false instead if that would destroy the last intact copy of a partition, or
+/// the metadata log of a voter that the quorum needs.
 pub(super) fn replace(world: &mut World, server: &Server, indexes: Range<usize>) -> bool {
     let (id, disks) = (server.id(), server.disks());
     let loses_vote = indexes.start == 0 && world.plan.roles.voters.contains(&id.0);

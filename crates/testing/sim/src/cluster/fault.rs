@@ -19,7 +19,7 @@ pub enum Fault {
     StopAll,
     /// The node is partitioned from all other nodes, but not from clients.
     Isolation,
-    /// Some directions of the node's links drop all traffic, including the link to the clients.
+    /// Each direction of each of the node's network links, including the link to the clients, is independently blocked at random.
     OneWayCuts,
     /// The node's connections are reset.
     Resets,
@@ -96,7 +96,8 @@ impl Fault {
         matches!(self, Self::PowerLoss | Self::Blackout | Self::DiskErrors | Self::FailedDirectory)
     }
 
-    /// Whether the node loses acknowledged records without knowing which. This is survivable only while other replicas are in sync.
+    /// Whether this fault makes a node lose acknowledged records without knowing which ones. The records survive only if other replicas
+    /// are in sync.
     pub(super) fn comes_alone(self) -> bool {
         matches!(self, Self::LonePowerLoss | Self::LyingDisk)
     }

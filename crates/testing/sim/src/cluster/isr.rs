@@ -13,7 +13,7 @@ use super::convergence::Replicas;
 use crate::invariants::{Violation, require};
 use crate::server::{Phase, Server};
 
-/// Longest time from sending a fetch to its handling, where no fault delays it.
+/// The maximum time between sending a Fetch request and the leader handling it, unless an injected fault delays the request.
 const IN_FLIGHT: Duration = Duration::from_millis(100);
 
 #[derive(Default)]

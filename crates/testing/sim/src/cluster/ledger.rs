@@ -1,4 +1,5 @@
-//! The committed batches of one log. The first replica to report a batch as committed records it, and all later reports must match.
+//! Tracks the committed batches of one log, to check that its replicas agree. A batch is recorded when a replica first reports it as
+//! committed, and all later reports must match.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -88,7 +89,7 @@ pub(super) fn first_segment(disk: &MemDisk, folder: &str) -> Option<Offset> {
     Some(parse_file_name(&files.iter().find(|file| file.name.ends_with(".log"))?.name)?.0)
 }
 
-/// The bytes of all segments in a directory.
+/// Reads the contents of each segment (`.log`) file in a partition directory.
 pub(super) fn segments(disk: &MemDisk, folder: &str) -> io::Result<Vec<Vec<u8>>> {
     let files = disk.list(folder)?.into_iter().filter(|file| file.name.ends_with(".log"));
     files

@@ -8,8 +8,8 @@ use super::outage::Outage;
 use super::world::{Abort, World};
 use super::writable;
 
-/// The maximum durations in milliseconds, of which each injected fault gets one at random: too short to be detected, about one timeout,
-/// or several timeouts.
+/// The possible upper limits on an injected fault's duration, in milliseconds; one is picked at random for each fault. They are, in turn,
+/// too short for the cluster to detect the fault, about one timeout, and several timeouts.
 const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
 /// The maximum random delay between stopping one node and the next in a planned shutdown.
 const STOP_GAP_MS: u64 = 600;
@@ -54,7 +54,7 @@ pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Resul
             writable::probe(world, clients).await?;
         }
         let gap = Duration::from_millis(world.random.below(world.plan.gap.as_millis() as u64));
-        // When faults are injected in a fixed sequence, wait half of the time for this fault to end before injecting the next.
+        // When faults are injected in a fixed sequence, wait with 50% probability for this fault to end before injecting the next.
         let waits = in_rounds && world.random.chance(2);
         let next = if waits { end } else { world.sim.elapsed() } + gap;
         schedule.mend_until(world, next).await?;
@@ -89,7 +89,8 @@ async fn strike(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
 }
 
 impl Schedule {
-    /// Schedules outages to end at `end`. If there are several, half of the time each gets a random extra delay.
+    /// Schedules simulated outages to end at `end`. With probability 1/2, several outages are staggered instead: each ends a random time
+    /// after `end`.
     fn end_around(&mut self, world: &mut World, end: Duration, outages: Vec<Outage>) {
         let together = outages.len() == 1 || world.random.chance(2);
         for outage in outages {

@@ -17,7 +17,7 @@ use super::copies::Assigned;
 use super::world::{Abort, World};
 use crate::client::{Client, Lost};
 
-/// Time that the cluster gets to elect a leader by itself.
+/// How long the simulated operator waits for the cluster to elect a leader before intervening.
 pub(super) const WAITS: Duration = Duration::from_secs(3);
 const UNCLEAN: i8 = 1;
 
@@ -46,7 +46,8 @@ pub(super) fn intervene(world: &World) -> Result<(), Abort> {
 
 fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
     let open = replicas(&world.servers).remove(&partition.id)?;
-    // Elect a replica assigned to the `LOST` directory only if all replicas are, although one restored from a backup may be intact.
+    // Avoid replicas whose log directory is marked `LOST` in the metadata, unless all are. This applies even to a replica that was
+    // restored from a backup and may be intact.
     let is_lost = |node: &NodeId| partition.registration.directory(*node) == Some(directory::LOST);
     let are_all_lost = partition.registration.replicas.iter().all(is_lost);
     let intact = open

@@ -22,7 +22,7 @@ const ELIGIBLE_LEADERS: &str = "eligible.leader.replicas.version";
 /// The configuration of one cluster simulation: its nodes, topics, client workloads and faults to inject.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The simulated runtime's delays and probabilities, and the planted bug.
+    /// The simulated runtime's configuration: its delays, its probabilities and the bug to inject, if any.
     pub ground: SimConfig,
     /// The ids of the simulated cluster's nodes by role, such as voters and brokers.
     pub roles: Roles,
@@ -39,7 +39,7 @@ pub struct Plan {
     pub gap: Duration,
     /// The topics that the simulation creates and runs producers and consumers on.
     pub topics: Vec<NewTopic>,
-    /// There is a topic without records too.
+    /// Whether the simulation also has a topic to which nothing is produced.
     pub idle_topic: bool,
     /// The number of consumer groups.
     pub groups: u64,
@@ -162,7 +162,7 @@ fn roles(random: &mut Random) -> Roles {
     }
 }
 
-/// Replication factor 3, and timeouts short enough for many failovers within a few seconds.
+/// Builds the simulated cluster's settings: replication factor 3, and timeouts short enough for many failovers within a few seconds.
 fn settings(random: &mut Random) -> BTreeMap<String, String> {
     let numbers = [
         ("default.replication.factor", 3),

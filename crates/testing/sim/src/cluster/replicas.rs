@@ -270,8 +270,8 @@ pub(super) fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// The replicas that must have all records that `leader` has committed, each with the committed offset. Empty unless `leader` leads in
-/// the image's leader epoch.
+/// Lists the replicas that must have all records that `leader` has committed, each with the committed offset. Empty unless `leader` is
+/// the leader in the metadata image's current leader epoch.
 fn holders<'a>(
     leader: &Partition,
     replicas: &'a Replicas,

@@ -100,7 +100,8 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>,
 mod tests {
     use super::*;
 
-    /// Whether two logs of `(offset, key)` records count as equal. Records with key 9 are transactional.
+    /// Whether the replica comparison treats two logs of `(offset, key)` records as equal. In these tests, key 9 marks a transactional
+    /// record.
     fn agree(logs: [&[(i64, u32)]; 2], is_compacted: bool) -> bool {
         let served = |&(offset, key): &(i64, u32)| ServedRecord {
             offset: Offset(offset),

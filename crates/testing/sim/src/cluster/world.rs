@@ -30,9 +30,9 @@ use crate::store::SimStore;
 
 /// The interval between checks of all replicas.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// One in this many checks also inspects the disks.
+/// On average, one in this many invariant checks also inspects the contents of the nodes' disks.
 const DISKS_ONE_IN: u64 = 12;
-/// The timeout for every awaited condition.
+/// The maximum time that the simulation waits for any expected condition.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// The maximum clock drift, in parts per million.
 const DRIFT_PPM: u64 = 10_000;
@@ -236,16 +236,17 @@ impl World {
         Ok(self.isr.look((self.sim.elapsed(), may_delay), image, &self.servers, &open)?)
     }
 
-    /// Ends the run if a partition depends on a node that has silently lost acknowledged records, which is survivable only while another
-    /// replica stays in sync. The other brokers can be fenced at any time, for example because their heartbeats went to that node.
+    /// Ends the simulation run if a partition now depends on a node on which an injected fault silently lost acknowledged records. Such a
+    /// loss is survivable only while another replica stays in sync, and the other brokers can be fenced at any time, for example because
+    /// their heartbeats went to that node.
     fn check_protected(&self) -> Result<(), Abort> {
         let Some((node, fault)) = self.forgetful else { return Ok(()) };
         for partition in self.assigned() {
             let state = &partition.registration;
             let was_lied_about = fault == Fault::LyingDisk && LIED_ABOUT.starts_with(&partition.folder);
             let is_last = state.replicas.contains(&node) && state.isr.iter().all(|other| *other == node);
-            // A restarted node in the ISR or ELR is trusted to have all records that it synced, which is wrong if its disk ignored the
-            // syncs.
+            // Check whether the node has restarted and is in the ISR or ELR. The cluster then assumes that it has all the records that it
+            // synced, which is wrong if its simulated disk ignored the syncs.
             let is_trusted = self.server(node).broker().is_some()
                 && (state.isr.contains(&node) || state.eligible_leader_replicas.contains(&node));
             let may_forget = was_lied_about || self.replicas.is_in_memory(partition.id);

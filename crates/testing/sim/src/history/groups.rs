@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::PartitionId;
 
-/// Orders the commits of a partition: by generation (−1 for a non-member), then by the committer's own counter.
+/// The sort key for a partition's offset commits: the group generation (−1 for a non-member), then the committing client's own counter.
 pub type Order = (i32, u64);
 
 /// An offset commit that was sent.
@@ -55,7 +55,7 @@ pub struct FetchedOffset {
 pub struct JoinedGeneration {
     /// The node incarnation that responded.
     pub incarnation: usize,
-    /// The newest generation that members knew when the request was sent.
+    /// The newest generation that any member had received when this JoinGroup request was sent.
     pub floor: i32,
     /// The generation in the response.
     pub generation: i32,
@@ -72,7 +72,7 @@ pub struct LateCommit {
     pub newest: i32,
 }
 
-/// A group at the end of a scenario.
+/// The state of a group as observed at the end of a simulation scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupView {
     /// The group's state in ListGroups; `None` if it is not listed.
@@ -119,8 +119,9 @@ impl GroupHistory {
         self.joined.get(&incarnation).copied().filter(|_| !self.fails_over).unwrap_or(0).max(self.synced)
     }
 
-    /// A counter that changes whenever the group's generations may have restarted: as in Apache Kafka, a KIP-848 join replaces an empty
-    /// classic group. `None` while such a join has no response, because it may be processed at any time.
+    /// Returns a counter that changes whenever the group's generation ids may have restarted. That happens when a KIP-848 member joins an
+    /// empty classic group and replaces it, as in Apache Kafka. `None` while such a join awaits its response, because it may be processed
+    /// at any time.
     #[must_use]
     pub fn count(&self) -> Option<u64> {
         let (sent, answered) = self.newcomers;

@@ -237,13 +237,13 @@ pub struct Counts {
     pub deletions: u64,
     /// Partitions whose log start offset was advanced by retention.
     pub retained: u64,
-    /// Accepted moves between log directories.
+    /// The number of replica moves between log directories that the brokers accepted.
     pub moves: u64,
     /// Faults of any kind that were injected into a cluster.
     pub faults: u64,
     /// Partition leader changes.
     pub failovers: u64,
-    /// Accepted reassignments.
+    /// The number of partition reassignments that the cluster accepted.
     pub reassignments: u64,
     /// Times that a node got one or more empty disks.
     pub replaced_disks: u64,
@@ -261,7 +261,7 @@ pub struct Counts {
     pub unclean_elections: u64,
     /// Seeds that ended early, because the faults together exceeded what replication protects against.
     pub unprotected: u64,
-    /// Requests to the object store that got a fault.
+    /// The number of object store requests into which a fault was injected.
     pub store_faults: u64,
     /// The size of the records that brokers downloaded for clients.
     pub remote_read_bytes: u64,
@@ -389,7 +389,7 @@ impl History {
         self.topics.get(&place.topic).map_or(Retention::All, |topic| topic.retention)
     }
 
-    /// Whether acks=all waits for the disk in this topic.
+    /// Whether the partition's topic acknowledges an acks=all write only after it is synced to disk.
     #[must_use]
     pub fn is_on_disk(&self, place: PartitionId) -> bool {
         self.topics.get(&place.topic).is_none_or(|topic| topic.on_disk)

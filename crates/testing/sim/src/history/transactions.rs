@@ -84,9 +84,9 @@ pub struct TransactionHistory {
     pub after_fence: Vec<String>,
     /// All `read_committed` fetch results.
     pub reads: Vec<CommittedRead>,
-    /// Offsets that were fetched.
+    /// The results of the clients' requests for committed offsets.
     pub fetched: Vec<FetchedOffsets>,
-    /// The final reads: one before and one after a clean restart.
+    /// The committed data that was read at the end of the simulation, once before and once after a clean restart.
     pub last: Vec<LastCommitted>,
     /// Partitions whose last stable offset is stuck.
     pub hanging: Vec<String>,

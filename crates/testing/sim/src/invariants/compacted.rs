@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::kept;
 use crate::history::{History, LastRead, PartitionHistory};
 
-/// The last record of a key that must have survived.
+/// A key's latest record that the compacted log is required to retain.
 #[derive(Clone, Copy)]
 struct LatestRecord {
     offset: i64,
@@ -45,7 +45,7 @@ fn newest(history: &History, partition: &PartitionHistory) -> BTreeMap<u32, Late
     newest
 }
 
-/// Describes the first key that violates the invariant.
+/// Describes the first key whose latest record is wrongly missing from the compacted partition, if there is one.
 fn wrong(newest: &BTreeMap<u32, LatestRecord>, read: &LastRead) -> Option<String> {
     newest.iter().find_map(|(key, newest)| {
         let of_key = || read.records.iter().filter(|seen| seen.key == Some(*key));

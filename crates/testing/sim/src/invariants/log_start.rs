@@ -1,4 +1,4 @@
-//! Log start offsets advance exactly as DeleteRecords and retention allow.
+//! Checks that log start offsets advance exactly as DeleteRecords and retention allow.
 
 use super::kept;
 use crate::history::{History, LastRead, PartitionHistory, PartitionId, Retention};
@@ -82,8 +82,8 @@ pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
             violations.push(format!("{place} is in {:?}", partition.lies));
             continue;
         }
-        // Require an accepted move to complete only without power losses and disk faults: a future replica's directory is not durable,
-        // and a failed log directory accepts no moves.
+        // Check that an accepted log directory move completed, unless there was a power loss or disk fault: a future replica's directory
+        // is not durable, and a failed log directory accepts no moves.
         let sure = |it: &&crate::history::Move| {
             it.taken && !history.forgot_since(it.incarnation) && history.counts.disk_faults == 0
         };

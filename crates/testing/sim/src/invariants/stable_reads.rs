@@ -1,4 +1,4 @@
-//! Data that was visible to consumers never changes.
+//! Checks the invariant that data never changes after it was visible to consumers.
 
 use std::collections::BTreeMap;
 

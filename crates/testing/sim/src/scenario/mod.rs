@@ -41,7 +41,7 @@ pub enum Planted {
     /// The simulation runs without an injected bug.
     #[default]
     Nothing,
-    /// Syncs of partitions succeed and make nothing durable.
+    /// Injected bug: syncs of partition files report success without making any data durable.
     SyncsLie,
     /// Injected bug: records are treated as durable although they were acknowledged before being synced to disk.
     MemoryTakenForDisk,
@@ -49,7 +49,7 @@ pub enum Planted {
     NoSequences,
     /// Injected bug: disk syncs of committed consumer offsets report success but make nothing durable.
     OffsetsSyncsLie,
-    /// The leader of a group gives a partition to two members.
+    /// Injected bug: the group leader assigns the same partition to two members.
     AssignsTwice,
     /// Injected bug: topics retain only a tenth of the bytes that the checker expects.
     KeepsTooLittle,
@@ -139,7 +139,7 @@ fn faults_for_bug(bug: PlantedBug) -> Swarm {
     }
 }
 
-/// Runs a seed after applying `choose` to its faults.
+/// Runs the simulation for `seed`, after letting `choose` modify the randomly selected faults.
 #[must_use]
 pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm) -> Report {
     let mut random = Random::new(seed ^ 0x5EED_0F5E_ED00);
@@ -430,7 +430,7 @@ impl LongLivedTopic {
     }
 }
 
-/// Plants a bug by making the history's expectations differ from the topic's real settings.
+/// Injects a bug by making the invariant checker expect different topic settings from those that the topic really has.
 fn plant(planted: Planted, client: &Client, topic: &mut Topic) {
     let mut history = client.history.borrow_mut();
     let Some(history) = history.topics.get_mut(&topic.id) else { return };

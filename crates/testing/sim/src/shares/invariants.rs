@@ -18,7 +18,7 @@ const DRIFT_DIVISOR: u32 = 40;
 /// The deliveries of each record that was not deleted, in the order of their arrival.
 type ByRecord<'a> = BTreeMap<RecordId, Vec<&'a Delivery>>;
 
-/// The first violation of each invariant.
+/// Checks a share group's recorded history against all invariants, and returns the first violation of each.
 pub(super) fn check(plan: &SharePlan, history: &ShareHistory, has_true_clocks: bool) -> Vec<Violation> {
     let mut records = ByRecord::new();
     for delivery in history.deliveries.iter().filter(|it| !history.may_be_deleted(it.record)) {
@@ -59,7 +59,7 @@ fn is_same_or_later_epoch(first: &Delivery, second: &Delivery) -> bool {
     first.epoch.zip(second.epoch).is_some_and(|(first, second)| first <= second)
 }
 
-/// Within a leader epoch, a record is not delivered while another member holds it.
+/// Checks that, within a leader epoch, a record is not delivered while another member holds its acquisition lock.
 fn one_owner(first: &Delivery, second: &Delivery) -> Result<(), Violation> {
     let held_until = first.acknowledgement.filter(|it| it.lock_was_valid).map(|it| it.sent);
     let is_later = second.requested > first.received || second.count > first.count;

@@ -50,7 +50,7 @@ pub struct SharePlan {
     pub deletes_records: bool,
     /// `share.auto.offset.reset` is `latest`, the default, and not `earliest`.
     pub starts_at_latest: bool,
-    /// Partitions that are added while the group consumes.
+    /// The number of partitions that are added while the share group is consuming.
     pub added_partitions: i32,
 }
 
@@ -163,7 +163,8 @@ impl ShareClients {
         self.history.borrow().deliveries.len() as u64
     }
 
-    /// The invariants that do not hold so far. Delivery times are checked only if the brokers' wall clocks have not jumped.
+    /// Checks the share group invariants against the history so far, and returns the violations. Delivery times are checked only if the
+    /// brokers' wall clocks have not jumped.
     pub(crate) fn violations(&self, has_true_clocks: bool) -> Vec<Violation> {
         invariants::check(&self.plan, &self.history.borrow(), has_true_clocks)
     }

@@ -13,7 +13,7 @@ use crate::client::{Client, Connection, Lost};
 use crate::history::{ConsumedRecord, LastRead, PartitionId};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-/// Fetches without anything new after which a reader gives up.
+/// A reader gives up after this many fetches that return nothing new.
 const MAX_IDLE: usize = 20;
 /// The number of random timestamps that a reader looks up.
 const TIMES: usize = 4;
@@ -111,7 +111,7 @@ async fn read_from(
     Ok(LastRead { start, end, records, by_time, bytes, at_ms })
 }
 
-/// The total size of the complete batches.
+/// Returns the total size in bytes of the complete record batches in one partition of a Fetch response.
 fn whole_batches(data: &PartitionData) -> u64 {
     let Records::Bytes(bytes) = &data.records else { return 0 };
     batches(bytes).map_while(Result::ok).map(|batch| batch.header().size() as u64).sum()

@@ -31,7 +31,7 @@ pub struct Topic {
     pub id: Uuid,
     /// The partition count.
     pub partitions: i32,
-    /// acks=all waits for the disk.
+    /// Whether acks=all writes to this topic are acknowledged only after they are synced to disk.
     pub on_disk: bool,
     /// The topic is compacted: only the last record of each key must remain.
     pub compacted: bool,
@@ -51,7 +51,7 @@ pub enum Stage {
     Running,
     /// The simulated clients finish their pending work, and then stop.
     Finishing,
-    /// Stop.
+    /// The workload is over, and the clients must stop.
     Over,
 }
 

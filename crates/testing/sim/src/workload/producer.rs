@@ -30,7 +30,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// The parameters of a producer.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The producer's number, which its records contain.
+    /// The number that identifies this producer in the records that it writes.
     pub number: u32,
     /// Idempotent with acks=all if true, otherwise non-idempotent with acks=1.
     pub idempotent: bool,

@@ -65,7 +65,7 @@ impl UnsentRecord {
         checksum(self.key.as_deref(), self.value.as_deref())
     }
 
-    /// The checksum that represents the key in the history.
+    /// Returns the CRC of the record's key, which the simulation's history stores instead of the key itself.
     #[must_use]
     pub fn key_checksum(&self) -> Option<u32> {
         self.key.as_deref().map(crc32c)
@@ -100,7 +100,7 @@ impl Identity {
     pub const NONE: Identity = Identity { producer_id: -1, producer_epoch: -1 };
 }
 
-/// A batch as a producer sends it.
+/// Encodes a record batch as a producer would send it.
 #[must_use]
 pub fn encode(drafts: &[UnsentRecord], identity: Identity, base_sequence: i32, codec: Codec) -> Vec<u8> {
     build(drafts, identity, base_sequence, codec, false)

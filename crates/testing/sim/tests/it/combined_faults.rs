@@ -1,5 +1,5 @@
-//! Faults that lose records or stop writes only in combination. Any seed may select them at random; these tests fix the fault kinds, so
-//! that a few seeds suffice to find the planted bug.
+//! Tests combinations of faults that only together can lose records or block writes. Random runs may select them too, but these tests
+//! always enable them, so that a few seeds suffice to find the injected bug.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -73,8 +73,8 @@ fn uncommitted_records_are_truncated_although_compaction_hid_the_divergence() {
     assert!(holds(first, "first") && !holds(first, UNCOMMITTED));
 }
 
-/// Returns whether the first node still has its uncommitted records after it rejoined the ISR of a leader that copied a compacted
-/// log and, after a crash below `min.insync.replicas`, has a high watermark of 0.
+/// Runs a scenario in which a former leader with uncommitted records rejoins the ISR, and returns whether it wrongly keeps them. The new
+/// leader has replicated a compacted log, and its high watermark is 0 because it crashed while the ISR was below `min.insync.replicas`.
 fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
     let no_checkpoints = [
         ("replica.high.watermark.checkpoint.interval.ms", "999999"),

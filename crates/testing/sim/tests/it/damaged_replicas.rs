@@ -1,4 +1,5 @@
-//! A log that is corrupt in the middle is replaced with the leader's, unless it is the last in-sync copy.
+//! Tests that a replica with corruption in the middle of its log replaces the log with the leader's, unless it is the last in-sync
+//! replica.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

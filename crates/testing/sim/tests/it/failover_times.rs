@@ -182,7 +182,7 @@ fn a_silent_node_is_fenced_only_after_the_session_timeout() {
     });
 }
 
-/// How many metadata records are written while the connections of a node to the active controller break again and again.
+/// Repeatedly breaks a node's connections to the active controller, and returns the number of metadata records written meanwhile.
 fn records_while_flapping(three: &ThreeNodes, node: &Server) -> i64 {
     let offset = || three.image().unwrap().provenance.offset.0;
     let before = offset();
@@ -233,7 +233,8 @@ fn after_a_stop_of_all_two_nodes_lead_without_the_last() {
         node.stop();
         assert!(three.until(|_| node.phase() == Phase::Stopped) < 5_000, "also without a majority");
     }
-    // The second node to stop must be electable without the third: it left ISRs of size two, and shut down cleanly.
+    // Restart only the first two nodes. The second must become leader although the third stopped later, because it left the ISRs when
+    // they had two members, and it shut down cleanly.
     three.nodes[..2].iter().for_each(start);
     three.until(|it| it.all_partitions(|partition| partition.leader == three.nodes[1].id()));
     assert!(three.all_partitions(|it| it.leader_recovery_state == LeaderRecoveryState::Recovered));

@@ -127,7 +127,8 @@ fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
     });
 }
 
-/// Each record's value is the name of its partition. The producer's requests mix partitions, and are sent again after failovers.
+/// Tests that every record reaches its intended partition when Produce requests cover several partitions and are retried after failovers.
+/// Each record's value names its partition.
 #[test]
 fn r9_the_producer_writes_each_record_to_its_own_partition() {
     const ROUNDS: usize = 9;

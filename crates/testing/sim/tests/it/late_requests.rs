@@ -1,4 +1,5 @@
-//! Transaction requests from before KIP-890 that arrive on a connection which their sender has abandoned.
+//! Tests of delayed transaction requests in the protocol before KIP-890: they reach the broker on a connection that the producer has
+//! already abandoned.
 
 use std::time::Duration;
 
@@ -82,7 +83,8 @@ fn a_late_commit_does_not_end_the_next_transaction() {
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::ConcurrentTransactions);
         assert_eq!(end(&mut new, producer, false).await, ErrorCode::None);
 
-        // If a client really uses both connections, its EndTxn on the older one must succeed when it is retried.
+        // A producer may really use an older and a newer connection at once. Its EndTxn on the older one is first rejected as possibly
+        // stale, but must succeed when retried.
         begin(client, &mut new, producer).await;
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::ConcurrentTransactions);
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::None);

@@ -30,8 +30,8 @@ fn large(topic: &Topic) -> ProduceRequest {
     ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 60_000, topic_data: vec![topic_data] }
 }
 
-/// Twenty clients with five in-flight requests each, twenty times the memory pool: reads pause and resume, and every request gets a
-/// response.
+/// Twenty clients each keep five requests in flight, which together need twenty times the request memory pool. The broker must pause and
+/// resume reading, and respond to every request.
 #[test]
 fn e3_more_requests_than_memory() {
     let limits = [("queued.max.request.bytes", "1000000"), ("socket.request.max.bytes", "300000")];

@@ -238,7 +238,7 @@ enum Loss {
     Segment,
 }
 
-/// Fails the log directory of a follower. Returns whether it is in the ISR again afterwards, and how long writes take.
+/// Injects a log directory failure on a follower. Returns whether the follower is back in the ISR afterwards, and how long writes take.
 fn after_a_follower_fails(planted: PlantedBug) -> (bool, Duration) {
     let cluster = Cluster::new(Setup { directories: 2, planted, ..USUAL });
     // Create a second partition, because it is placed in the log directory that does not hold the metadata log.
@@ -452,7 +452,7 @@ fn a_rolled_back_replica_truncates_no_other() {
     assert_eq!(planted.records_with("pair", &[2, 3]), RECORDS);
 }
 
-/// A topic `many` with a segment for every few records.
+/// Creates a test cluster with a topic named `many` that rolls a new segment every few records.
 pub fn with_segments(replicas: &[i32], planted: PlantedBug) -> Cluster {
     let cluster = Cluster::new(Setup { min_isr: 1, planted, ..USUAL });
     cluster.create("many", replicas, &[("segment.ms", "20")]);

@@ -65,7 +65,8 @@ fn d4_d5_the_disk_fails() {
     assert!(counts.disk_faults > 0, "{counts:?}");
 }
 
-/// Partitions, including compacted ones, move between directories during power losses: the copies are as durable as their sources.
+/// Moves partitions, including compacted ones, between log directories while injecting power losses. The moved logs must be as durable as
+/// the originals.
 #[test]
 fn moved_partitions_survive_power_losses() {
     let swarm = Swarm { power_losses: true, moves: true, ..Swarm::none(6) };
@@ -73,7 +74,8 @@ fn moved_partitions_survive_power_losses() {
     assert!(counts.moves > 100 && counts.power_losses > 50, "{counts:?}");
 }
 
-/// Power losses, kills and disk errors at any step of a transaction: its outcome is the same for all partitions and offsets.
+/// Injects power losses, kills and disk errors at any step of a transaction. The transaction must still commit or abort atomically,
+/// across all its partitions and consumer offsets.
 #[test]
 fn t6_everything_fails_at_any_step_of_a_transaction() {
     let swarm =

@@ -146,7 +146,7 @@ fn a_program_that_takes_too_long_loses_its_partitions() {
     }
 }
 
-/// The database of a sink: the next offset of each partition, and the member that writes it.
+/// A test sink's mock database. It stores each partition's next offset and the group member that owns the partition.
 #[derive(Default)]
 struct Database {
     next: BTreeMap<TopicPartition, i64>,

@@ -22,7 +22,8 @@ fn builder(base: &BaseConfig, name: &str) -> GroupMemberBuilder {
         .rebalance_timeout(Duration::from_secs(20))
 }
 
-/// Handles one event. The leader assigns the sorted metadata of all members to each.
+/// Handles the member's next group event. If the member is elected leader, it gives every member the same assignment: the sorted,
+/// concatenated metadata of all members.
 async fn step(member: &mut GroupMember) -> String {
     fn may_move<F: Future + Send>(future: F) -> F {
         future

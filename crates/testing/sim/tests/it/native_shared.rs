@@ -1,4 +1,5 @@
-//! Batches, borrowed records, counters, formats and offset resets of the native client, against a simulated node.
+//! Tests the native client's batch APIs, borrowed records, metrics counters, serialization formats and offset resets against a simulated
+//! node.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -172,7 +173,7 @@ fn an_async_format_distinguishes_an_outage_from_a_bad_record() {
     });
 }
 
-/// Resets the group, and returns its committed offset.
+/// Resets the test group's offset, and returns the offset that is committed afterwards.
 async fn reset(admin: &SharedAdmin, to: OffsetReset) -> Result<i64, Error> {
     admin.run(async move |admin| admin.reset_group_offsets("g", &[first()], to).await).await??;
     Ok(admin.list_group_offsets("g").await?[0].1.offset)

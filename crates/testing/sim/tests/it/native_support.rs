@@ -30,7 +30,7 @@ pub struct ClientFixture {
     pub base: BaseConfig,
 }
 
-/// Starts a node with these settings and runs a test on the clients' machine.
+/// Starts a simulated node with the settings `overrides`, and runs `test` on a simulated client host.
 pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(ClientFixture) + 'static) {
     let bench = Rc::new(SingleNode::new(seed, &[SINGLE_NODE, overrides].concat()));
     let sim = bench.sim.clone();

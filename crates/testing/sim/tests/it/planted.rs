@@ -62,7 +62,8 @@ fn moves_to_the_wrong_directory_are_detected() {
     finds("lies_where_it_was_moved", Planted::MovesElsewhere);
 }
 
-/// A write can overlap a sync only if the I/O job yields during the sync.
+/// The simulation must detect an injected bug that loses appends made during a sync. This needs interleaved I/O jobs, because a write can
+/// overlap a sync only if the job yields.
 #[test]
 fn appends_lost_during_a_sync_are_detected_with_interleaved_jobs() {
     let found = |steps, seeds| {

@@ -7,7 +7,8 @@ use headwater_sim::seeds::run_caught;
 
 use crate::clusters::only;
 
-/// The maximum seeds to try. Any product change alters all schedules, so this is many times what any bug needs.
+/// The maximum number of seeds tried to detect an injected bug. It is many times more than needed, because any code change alters what
+/// each seed simulates.
 const SEARCH: u64 = 300;
 /// The invariants that fail when replicas disagree about committed records. A run ends at the first failure.
 const REPLICAS: &[&str] =

@@ -1,4 +1,4 @@
-//! Files that another program deletes or replaces with those of an earlier topic.
+//! Tests a node whose log files another program has deleted, or replaced with the files of an earlier topic.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ fn the_directory_of_an_earlier_topic_does_not_empty_the_other_replicas() {
 #[test]
 fn a_read_of_a_deleted_segment_starts_its_repair() {
     let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);
-    // Let the first scrub pass, and the idle log close its files.
+    // Wait until the first scrub (background integrity check) has finished and the idle log has closed its files.
     cluster.three.sim.run_for(Duration::from_secs(130));
     cluster.delete_segment(3, "many", 0);
     let request = ReadRequest {

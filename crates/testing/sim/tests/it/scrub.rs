@@ -13,7 +13,8 @@ use crate::compacted_replicas::{administer, write};
 use crate::three::{TOPIC, ThreeNodes};
 
 const SEGMENT: &str = "t-0/00000000000000000000.log";
-/// Byte positions in a batch: within the base offset, the length, the leader epoch, the magic and the records.
+/// One byte position in each of these parts of a record batch: the base offset, the length, the leader epoch, the magic byte and the
+/// records.
 const FIELDS: [u64; 5] = [7, 11, 14, 16, 70];
 
 fn name() -> TopicPartition {
@@ -81,7 +82,7 @@ fn d7_a_leader_that_is_elected_again_before_its_repair_soon_hands_over_again() {
     let three = with_two_replicas(ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![3]), 30);
     let [damaged, healthy, _] = &three.nodes[..] else { panic!("three nodes") };
     let whole = flip(damaged, 1, 70);
-    // Delay the link, so that the replica rejoins the ISR a long round trip before its repair fetch.
+    // Slow down the network link, so that the damaged replica rejoins the ISR well before it fetches the data for its repair.
     three.sim.set_link_delay(damaged.node(), healthy.node(), Duration::from_millis(400));
     three.until(|it| it.all_partitions(|it| it.leader == healthy.id() && it.isr.len() == 2));
     administer(&three, async |admin| {

@@ -8,7 +8,8 @@ use headwater_sim::shares::SharePlan;
 use crate::clusters::only;
 
 const USUALLY: u64 = 5;
-/// The maximum seeds to try. Any product change alters all schedules, so this is many times what any bug needs.
+/// The maximum number of seeds to try when searching for an injected bug. It is many times what any bug currently needs, because every
+/// code change alters the simulated schedules.
 const SEARCH: u64 = 100;
 
 #[test]

@@ -6,7 +6,7 @@ use super::definition::Definition;
 use super::rows;
 use super::value::Value;
 
-/// Attributes of clients that `match` can name.
+/// The client attributes that the `match` setting of a client metrics subscription can filter on (KIP-714).
 const ATTRIBUTES: &[&str] = &[
     "client_instance_id",
     "client_id",

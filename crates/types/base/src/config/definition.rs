@@ -80,7 +80,7 @@ pub enum Check {
     NotNull,
     /// `partition:broker` pairs, or `*` alone.
     ThrottledReplicas,
-    /// `id@host:port` entries.
+    /// The value must be a list of quorum voters, each in the form `id@host:port`.
     Voters,
     /// `host:port` entries.
     HostPorts,
@@ -123,7 +123,8 @@ pub enum Support {
     Used,
     /// The setting is known but has no effect. Configuring it causes a warning.
     Ignored,
-    /// An unimplemented restriction. A non-default value is an error, so that operators do not rely on protection that is missing.
+    /// The setting configures a restriction that Headwater does not implement. A non-default value is an error, so that operators do not
+    /// rely on protection that is missing.
     Restricts,
 }
 
@@ -270,7 +271,8 @@ impl Definition {
         self.support = Support::Used;
         self
     }
-    /// Marks the setting as an unimplemented restriction, so that a non-default value is an error.
+    /// Marks the setting as a restriction that Kafka enforces and Headwater does not. A non-default value is then an error, instead of
+    /// being ignored.
     #[must_use]
     pub const fn restricts(mut self) -> Self {
         self.support = Support::Restricts;

@@ -38,8 +38,8 @@ pub fn default(row: &Definition, node: &dyn Fn(&str) -> Value) -> Value {
     synonym(row.name).map_or_else(|| row.default_value(), |synonym| node(synonym.name))
 }
 
-/// Group settings that node settings bound, in Kafka's validation order: the group type, the setting, and the name of its bounds after
-/// `group.TYPE.min.` and `group.TYPE.max.`.
+/// The group-level settings whose minimum and maximum are broker settings, in Kafka's validation order. Each entry has the group type,
+/// the setting, and the `NAME` in `group.TYPE.min.NAME` and `group.TYPE.max.NAME`.
 const BOUNDED: &[(&str, &str, &str)] = &[
     ("consumer", "heartbeat.interval.ms", "heartbeat.interval.ms"),
     ("consumer", "session.timeout.ms", "session.timeout.ms"),

@@ -49,7 +49,7 @@ pub fn split(text: &str) -> Result<HostPort, bool> {
     Ok(HostPort { host: host.to_owned(), port: port.parse().map_err(|_| true)? })
 }
 
-/// One entry of `controller.quorum.voters`.
+/// Parses one entry of `controller.quorum.voters`.
 pub(super) fn voter(entry: &str) -> Result<(NodeId, HostPort), ConfigError> {
     const KEY: &str = "controller.quorum.voters";
     const FORM: &str = "Each entry should be in the form `{id}@{host}:{port}`.";
@@ -68,7 +68,7 @@ pub(super) fn voter(entry: &str) -> Result<(NodeId, HostPort), ConfigError> {
     Ok((NodeId(id), address))
 }
 
-/// One entry of `controller.quorum.bootstrap.servers`.
+/// Parses one `host:port` entry of `controller.quorum.bootstrap.servers`.
 pub(super) fn bootstrap(entry: &str) -> Result<HostPort, ConfigError> {
     split(entry).map_err(|port| {
         let part = if port { "port" } else { "name" };

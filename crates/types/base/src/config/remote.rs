@@ -36,7 +36,7 @@ pub fn is_system_topic(name: &str) -> bool {
 pub struct MetadataTopicValues {
     /// The partition count of the remote log metadata topic (`num.partitions`); 50 by default.
     pub partitions: i32,
-    /// `replication.factor`; that of the offsets topic by default.
+    /// The replication factor of the remote log metadata topic. Defaults to that of `__consumer_offsets`.
     pub replication_factor: i16,
     /// The minimum ISR size of the remote log metadata topic (`min.isr`); 2 by default, or 1 with a single replica.
     pub min_isr: i32,

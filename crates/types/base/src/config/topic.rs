@@ -99,8 +99,8 @@ fn parse(name: &str, value: &str) -> Result<Value, ConfigError> {
     row.parse(value)
 }
 
-/// Validates a topic's whole configuration, for `CreateTopics` and configuration changes. `None` is a null on the wire; `defaults`
-/// supplies the node's values for settings that are not set (`NodeConfig`).
+/// Validates a topic's whole configuration, for `CreateTopics` and configuration changes. A `None` in `overrides` is a null value in the
+/// request. `defaults` supplies the node's values (`NodeConfig`) for settings that are not set.
 ///
 /// # Errors
 /// Kafka's error message (error code `INVALID_CONFIG`).

@@ -38,14 +38,15 @@ pub enum SubjectNameStrategy {
     /// The subjects are `TOPIC-key` and `TOPIC-value`.
     #[default]
     Topic,
-    /// The full name of the record's type.
+    /// The subject is named after the fully qualified name of the record's type.
     Record,
     /// The subject is `<topic>-<full record type name>` (`TopicRecordNameStrategy`).
     TopicRecord,
 }
 
 impl SubjectNameStrategy {
-    /// The subject for the key or the value of a record. `None` if it needs a name that the record's type lacks.
+    /// Returns the Schema Registry subject for a record's key or value; `None` if this naming strategy needs `record_name` and there is
+    /// none.
     #[must_use]
     pub fn subject(self, topic: &str, is_key: bool, record_name: Option<&str>) -> Option<String> {
         match self {

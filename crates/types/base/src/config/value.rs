@@ -105,7 +105,8 @@ fn parse_double(text: &str) -> Option<f64> {
     text.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(text).parse().ok()
 }
 
-/// Java's notation of a double: decimal between 10⁻³ and 10⁷, else one digit, a fraction and an exponent.
+/// Formats a double as Java's `Double.toString` does: in plain decimal notation between 10⁻³ and 10⁷, and in scientific notation
+/// otherwise.
 pub(super) fn double_text(value: f64) -> String {
     headwater_java::FloatText(value).to_string()
 }

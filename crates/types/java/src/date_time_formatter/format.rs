@@ -55,7 +55,8 @@ impl DateTimeFormatter {
     }
 }
 
-/// Formats a date or time by a pattern. The error is the pattern letter for which the value has no part.
+/// Formats a date or time by a pattern. If the pattern needs a component that the value lacks, such as the hour of a date, the error is
+/// that pattern letter.
 fn write(items: &[Item], parts: Parts<'_>) -> std::result::Result<String, char> {
     let mut text = String::new();
     for item in items {

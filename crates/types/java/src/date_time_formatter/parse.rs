@@ -165,8 +165,8 @@ impl Fields {
         if year.abs() > 9999 { Err(out_of_range()) } else { Ok((year, months.rem_euclid(12) + 1)) }
     }
 
-    /// The parsed date as days since 1970. Missing fields are those of 1970-01-01. A day past the end of its month is the last day, as
-    /// in Java.
+    /// Returns the parsed date as days since 1970. Missing fields default to those of 1970-01-01. As in Java, a day past the end of its
+    /// month is clamped to the month's last day.
     fn days(&self) -> Result<i64> {
         let (year, month) = self.year_and_month()?;
         let days = match self.day_of_year {

@@ -18,7 +18,7 @@ pub(super) const ABBREVIATIONS: &[(&str, &str, &str)] = &[
 
 /// The rules of one time zone, from the caller's time zone database. Timestamps are within the years -9999 to 9999.
 pub trait ZoneRules: Clone {
-    /// A constant offset of at most 18 hours.
+    /// Creates a time zone with a constant UTC offset, which is at most 18 hours.
     fn fixed(offset_s: i32) -> Self;
 
     /// Looks up a region such as `Europe/Berlin`.
@@ -46,7 +46,7 @@ impl<R: ZoneRules> Zone<R> {
         Zone { id: "UTC".to_owned(), rules: R::fixed(0) }
     }
 
-    /// A region such as `Europe/Berlin`, or an offset such as `Z`, `+02:00` or `GMT+2`.
+    /// Looks up a time zone by id: a region such as `Europe/Berlin`, or an offset such as `Z`, `+02:00` or `GMT+2`.
     pub fn find(id: &str) -> Result<Self> {
         let offset = ["UTC", "GMT", "UT"].iter().find_map(|prefix| id.strip_prefix(prefix)).unwrap_or(id);
         let rules = match read_offset(offset) {

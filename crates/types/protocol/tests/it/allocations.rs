@@ -1,4 +1,4 @@
-//! An allocator that counts, per thread, how much is allocated at most at one time.
+//! A test allocator that tracks each thread's peak memory use.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;

@@ -14,7 +14,7 @@ use crate::notation::Message;
 use crate::random::{Random, rounds};
 use crate::specification::{for_every_version, messages};
 
-/// A decoder's allocation limit: a factor per input byte, plus a constant.
+/// The maximum number of bytes that a decoder may allocate per input byte, in addition to the fixed allowance `FREE_BYTES`.
 pub const BYTES_PER_BYTE: usize = 16;
 pub const FREE_BYTES: usize = 1 << 20;
 const LONGEST: Duration = Duration::from_millis(100);

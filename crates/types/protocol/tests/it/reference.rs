@@ -128,8 +128,8 @@ impl Oracle {
         assert_eq!((entry.recode)(&bytes, version), Ok(Recoded { bytes, remaining: 0 }), "{what}");
     }
 
-    /// Checks that both decoders agree on corrupted bytes. Returns whether the bytes were accepted, and our error if only we reject
-    /// them.
+    /// Checks that Headwater's and Apache Kafka's decoders agree on corrupted bytes. Returns whether the bytes were accepted, and
+    /// Headwater's error if only Headwater rejects them.
     fn check_hostile(
         &mut self,
         entry: &Entry,

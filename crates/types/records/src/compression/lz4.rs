@@ -1,5 +1,5 @@
-//! LZ4 frames as Kafka reads and writes them: independent blocks, no content checksum, a correct header checksum
-//! (batches of magic 2), 64 KiB blocks when we write.
+//! Reads and writes LZ4 frames as Kafka does for magic 2 batches: with independent blocks, no content checksum, and a correct header
+//! checksum. Frames are written with 64 KiB blocks.
 
 use super::lz4_hash::xxh32;
 
@@ -41,7 +41,7 @@ pub(super) fn compress(bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(&[0; 4]);
 }
 
-/// Bytes of a frame's descriptor before its checksum.
+/// Returns the length in bytes of an LZ4 frame descriptor, excluding its checksum.
 fn descriptor_length(flags: u8) -> usize {
     if flags & 0x08 != 0 { 10 } else { 2 }
 }

@@ -184,7 +184,7 @@ impl Window<'_> {
             self.start = 0;
         }
         if self.end == self.buffer.len() {
-            // Grow only when the window is full, and only as far as needed to detect that the limit is exceeded.
+            // Grow the decompression buffer only when it is full, and only as far as needed to detect output above the size limit.
             let most = self.limit.saturating_add(1).max(WINDOW_BYTES);
             self.buffer.resize((self.buffer.len() * 2).clamp(WINDOW_BYTES, most), 0);
         }
@@ -200,7 +200,8 @@ impl Window<'_> {
 }
 
 impl Scratch {
-    /// Calls `use_window` with a window over what `input` decompresses to. `codec` is not [`Codec::None`].
+    /// Calls `use_window` with a sliding buffer from which it can read `input` as it is decompressed. `codec` must not be
+    /// [`Codec::None`].
     pub(crate) fn with_window<T, E: From<DecompressError>>(
         &mut self,
         codec: Codec,

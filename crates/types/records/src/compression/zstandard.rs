@@ -4,8 +4,8 @@ use zstd::zstd_safe::{
     CCtx, CParameter, DCtx, DParameter, InBuffer, OutBuffer, ResetDirective, compress_bound,
 };
 
-/// log₂ of the largest window that a frame may declare: zstd's default of 128 MiB. The memory is touched only as output is produced,
-/// and is freed after a batch that needed more than the scratch buffers keep.
+/// The base-2 logarithm of the largest window that a zstd frame may declare: 128 MiB, which is zstd's default. Window memory is used only
+/// as output is produced, and is freed after the batch if it exceeds the size kept for reuse.
 const WINDOW_LOG_MAX: u32 = 27;
 /// Kafka's default zstd compression level.
 const DEFAULT_LEVEL: i32 = 3;

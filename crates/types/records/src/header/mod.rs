@@ -1,4 +1,4 @@
-//! The 61 bytes in front of the records of a batch (magic 2), decoded; those of older formats are brought into the same shape.
+//! Decodes the 61-byte header of a record batch (magic 2). Headers of the older message formats are decoded into the same type.
 
 pub(crate) mod legacy;
 
@@ -60,7 +60,7 @@ impl Codec {
         Codec::ALL.get(usize::from(id)).copied()
     }
 
-    /// The name in configurations (`compression.type`).
+    /// Returns the codec's name, as used in `compression.type`.
     #[must_use]
     pub fn name(self) -> &'static str {
         ["none", "gzip", "snappy", "lz4", "zstd"][self as usize]
@@ -110,7 +110,7 @@ impl Attributes {
         (self.0 & 0x07) as u8
     }
 
-    /// The codec, if its number is one of Kafka's.
+    /// Returns the compression codec; `None` if Kafka defines no codec with this id.
     #[must_use]
     pub fn codec(self) -> Option<Codec> {
         Codec::from_id(self.codec_id())
@@ -302,7 +302,7 @@ impl BatchHeader {
         increment_sequence(self.base_sequence, self.last_offset_delta)
     }
 
-    /// The codec, if its number is one of Kafka's.
+    /// Returns the batch's compression codec; `None` if Kafka defines no codec with its id.
     #[must_use]
     pub fn codec(&self) -> Option<Codec> {
         self.attributes.codec()

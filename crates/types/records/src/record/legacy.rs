@@ -30,7 +30,7 @@ fn nullable(bytes: &[u8]) -> Result<(Option<&[u8]>, &[u8]), &'static str> {
     }
 }
 
-/// The message at the start of `bytes`; `None` when they end inside it.
+/// Parses the message in format 0 or 1 at the start of `bytes`; `None` if it is incomplete.
 pub(crate) fn message(bytes: &[u8]) -> Result<Option<Message<'_>>, &'static str> {
     let Some(&magic) = bytes.get(at::MAGIC) else { return Ok(None) };
     if magic > 1 {

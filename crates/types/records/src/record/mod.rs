@@ -43,7 +43,7 @@ pub enum RecordsError {
     Remaining,
 }
 
-/// One record. Borrowed from the batch, or from the scratch it was decompressed into.
+/// One record, borrowed from its batch or from the buffer into which the batch was decompressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Record<'a> {
     /// The record's offset.
@@ -99,7 +99,7 @@ impl<'a> Iterator for Headers<'a> {
     }
 }
 
-/// A record's encoded fields, with unresolved deltas.
+/// A record's fields as they are encoded in its batch. The offset and timestamp are deltas from the batch's base values.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fields<'a> {
     pub timestamp_delta: i64,
@@ -219,7 +219,7 @@ pub(crate) struct RecordSummary {
 #[inline(always)]
 pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<RecordSummary> {
     let (length, body) = short(bytes, start)?;
-    // Compute the record's end from its length, not its fields, so that parsing the next record has no data dependency on them.
+    // Compute the record's end from its length prefix, so that the CPU can start on the next record before this one's fields are parsed.
     let end = body + (length >> 1) as usize;
     // Skip the record's attributes byte.
     let (timestamp, at) = short(bytes, body + 1)?;
@@ -239,7 +239,8 @@ fn size_of(length: u32) -> usize {
     if length & 1 == 0 { (length >> 1) as usize } else { 0 }
 }
 
-/// The raw, still zig-zag varint at `at` and its end position, if it has at most three bytes and four bytes are readable.
+/// The fast path for reading a varint at `at`. Returns the value, still zigzag-encoded, and its end position; `None` if the varint is
+/// longer than three bytes or fewer than four bytes remain.
 #[inline(always)]
 fn short(bytes: &[u8], at: usize) -> Option<(u32, usize)> {
     let seen = u32::from_le_bytes(*bytes.get(at..)?.first_chunk()?);

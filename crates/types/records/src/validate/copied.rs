@@ -12,8 +12,9 @@ use crate::{BatchError, BatchView, Codec, Scratch, TimestampType, patch};
 /// corruption.
 const MAX_BASE_OFFSET: i64 = i64::MAX / 4;
 
-/// Checks the checksums and the structure of copied batches, and corrects their max timestamps. The source has accepted them, so the
-/// topic's rules for sizes, timestamps, keys and codecs do not apply. A batch may be empty or lack offsets, as after compaction.
+/// Checks the checksums and structure of batches copied from another topic, and corrects their max timestamps. The source topic has
+/// already accepted them, so this topic's rules for sizes, timestamps, keys and codecs do not apply. A batch may be empty or have offset
+/// gaps, as after compaction.
 pub fn validate_copied(
     mut bytes: &mut [u8],
     rules: &Rules<'_>,

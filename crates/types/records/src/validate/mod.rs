@@ -83,7 +83,7 @@ pub struct Validated {
 }
 
 impl Validated {
-    /// The bytes to append: the replacement, or the front of the `request` bytes that were validated.
+    /// Returns the batch to append to the log: the rewritten batch if validation produced one, or else the validated prefix of `request`.
     pub fn bytes_mut<'b>(&'b mut self, request: &'b mut [u8]) -> &'b mut [u8] {
         match &mut self.replacement {
             Some(batch) => batch,
@@ -146,7 +146,7 @@ pub fn validate_in_place(
     Ok(validated)
 }
 
-/// A batch with the header of `batch` and `records`, compressed as `target` says. Its checksum is yet to be set.
+/// Builds a batch from the header of `batch` and the uncompressed `records`, compressing them with `target`. The caller must set its CRC.
 fn recompress(
     batch: &[u8],
     records: &[u8],
@@ -180,8 +180,8 @@ fn recompress(
     Ok(out)
 }
 
-/// Rewrites each record with the batch's max timestamp. A client's `LogAppendTime` batch is accepted if that timestamp is in bounds,
-/// and becomes `CreateTime`; Kafka rewrites the records only if it rebuilds the batch.
+/// Sets every record's timestamp to the batch's max timestamp. This is for a batch that a client marked as `LogAppendTime`, which is
+/// accepted as `CreateTime` if that timestamp is within bounds. Kafka rewrites such records only if it rebuilds the batch.
 fn restamp(header: &BatchHeader, records: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(records.len());
     let delta = header.max_timestamp.wrapping_sub(header.base_timestamp);

@@ -10,13 +10,13 @@ use crate::compression::{Scratch, Window};
 use crate::header::{BatchHeader, Codec, TimestampType};
 use crate::record::{Fields, RecordParseError, RecordsError, brief, parse};
 
-/// The rules and the state of one validation pass.
+/// Validates the records of one batch, holding the validation rules and the state so far.
 pub(super) struct Walk<'a> {
     header: &'a BatchHeader,
     rules: &'a Rules<'a>,
     /// The timestamp of all records in a `LogAppendTime` batch.
     append_time: Option<i64>,
-    /// The range of valid timestamps; −1 is always accepted.
+    /// The earliest valid record timestamp. The timestamp −1 is always accepted.
     earliest: i64,
     latest: i64,
     /// The batch's timestamp type is invalid.
@@ -62,8 +62,8 @@ impl<'a> Walk<'a> {
     fn new(header: &'a BatchHeader, rules: &'a Rules<'a>) -> Walk<'a> {
         let append_time =
             (header.timestamp_type() == TimestampType::LogAppendTime).then_some(header.max_timestamp);
-        // Reject a producer's `LogAppendTime` batch for its timestamp type only if the timestamp range check does not apply, as Kafka
-        // does.
+        // Producers must not send `LogAppendTime` batches. As in Kafka, this is checked only if the timestamp range check does not apply:
+        // on a `LogAppendTime` topic, or for a timestamp of -1.
         let bounded = rules.timestamp_type == TimestampType::CreateTime;
         let wrong_type = append_time.is_some_and(|time| !bounded || time == -1);
         let (earliest, latest) = if bounded {
@@ -124,7 +124,7 @@ impl<'a> Walk<'a> {
         second.into_result()
     }
 
-    /// Fails with the collected record errors if the second validation pass found any.
+    /// Rejects the batch with the collected record errors, if validation found any.
     fn into_result(self) -> Result<Walk<'a>, Refusal> {
         if self.faulty { Err(self.refusal()) } else { Ok(self) }
     }
@@ -173,8 +173,9 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// The fast path: consumes typical records from `at`, and returns the end position of the last one. They are checked in aggregate;
-    /// if one may be invalid, the second pass decides.
+    /// The fast path of record validation: scans typical records from byte position `at`, and returns the position after the last one. It
+    /// checks only summary values, such as the minimum and maximum timestamp. If those show that a record may be invalid, a second pass
+    /// checks each record.
     fn run_ordinary(&mut self, bytes: &[u8], mut at: usize) -> usize {
         let (first, count) = (self.next, self.header.record_count);
         let (mut least, mut most, mut all_have_keys) = (i64::MAX, i64::MIN, true);
@@ -274,7 +275,8 @@ impl<'a> Walk<'a> {
         self.header.base_offset.0 + i64::from(fields.offset_delta)
     }
 
-    /// Formats a record as Kafka does, which parses compressed records only partially.
+    /// Formats a record for an error message as Kafka does: as a `PartialDefaultRecord` if its batch is compressed, and otherwise as a
+    /// `DefaultRecord`.
     fn describe(&self, fields: &Fields<'_>, timestamp: i64) -> String {
         let compressed = self.header.attributes.codec_id() != 0;
         let (name, null) = if compressed { ("PartialDefaultRecord", -1) } else { ("DefaultRecord", 0) };

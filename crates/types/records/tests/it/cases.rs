@@ -1,5 +1,5 @@
-//! Produce requests and their expected validation results. The named tests check ours; `reference.rs` runs the same requests through
-//! Apache Kafka and checks where it differs.
+//! Produce requests and their expected validation results. The tests here check Headwater's validation; `reference.rs` runs the same
+//! requests through Apache Kafka and checks where the results differ.
 
 mod timestamps;
 
@@ -387,7 +387,8 @@ fn r2() -> Vec<Case> {
         Case::new("r2 one byte beyond", length(exact + 1), NONE),
         Case::new("r2 far beyond", length(i32::MAX), NONE)
             .reference(Reference::Differs("refused UNKNOWN_SERVER_ERROR")),
-        // The trailing byte is dropped as a partial batch, and the shortened batch fails its checksum.
+        // With a batch length that is one byte too small, the last byte is dropped as a partial batch, and the shortened batch fails its
+        // checksum.
         Case::new("r2 one byte less", length(exact - 1), "refused CORRUPT_MESSAGE: Record is corrupt"),
         Case::new("r2 empty", vec![], NONE),
         Case::new("r2 ten bytes", vec![0; 10], NONE),

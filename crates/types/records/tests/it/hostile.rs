@@ -1,4 +1,4 @@
-//! Malicious input causes no panic, no allocation beyond a small multiple of its size, and no long computation.
+//! Tests that malicious record batches cause no panic, no allocation beyond a small multiple of their size, and no long computation.
 
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
@@ -148,7 +148,7 @@ fn noise_does_no_harm() {
     }
 }
 
-/// A batch of `codec` whose payload is `payload` and that claims one record.
+/// Builds a batch whose header declares `codec` and one record, and whose body is the arbitrary bytes `payload`.
 fn wrap(codec: Codec, payload: &[u8]) -> Vec<u8> {
     let mut builder = BatchBuilder::new(BatchOptions::default());
     builder.append(1, None, None, &[]);

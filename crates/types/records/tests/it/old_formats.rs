@@ -1,4 +1,4 @@
-//! Message formats 0 and 1: segments that the reference's builder wrote (`conformance/oracles/records/OldFormats.java`).
+//! Tests of message formats 0 and 1, on segments written by Apache Kafka's own code (`conformance/oracles/records/OldFormats.java`).
 
 use std::path::Path;
 

@@ -166,7 +166,8 @@ impl Worker {
         self.format.print(&format!("{done} connector {}.\n", path[0]), &json)
     }
 
-    /// Returns false if the connector or a task has failed. `result` is the outcome of `apply`.
+    /// Prints a connector's status, and returns false if the connector or one of its tasks has failed. `result`, the outcome of a
+    /// preceding `apply` command, is added to the JSON output.
     fn show_status(&self, name: &str, result: Option<&str>) -> Result<bool, Failure> {
         let mut status = self.get(&["connectors", name, "status"], "")?;
         let typed: ConnectorStatus = parse(&status)?;
@@ -183,7 +184,8 @@ impl Worker {
         Ok(typed.first_in(RunState::Failed).is_none())
     }
 
-    /// Returns false if the connector is invalid or has failed.
+    /// Validates the connector in `file` and, unless `only_checks` is set, creates or updates it. Returns false if the connector is
+    /// invalid or has failed.
     fn apply(&self, file: &Path, only_checks: bool) -> Result<bool, Failure> {
         let request: Value = serde_json::from_str(&services::read_connector_file(file)?)
             .map_err(|error| Failure::about(file.display(), error))?;

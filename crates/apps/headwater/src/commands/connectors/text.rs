@@ -66,7 +66,7 @@ pub(super) fn plugins(plugins: Vec<PluginInfo>) -> String {
     table.render(Screen::of_process())
 }
 
-/// The errors and warnings of a validation, each once.
+/// Formats the errors and warnings from a connector configuration's validation, without duplicates.
 pub(super) fn problems(file: &Path, validation: &ValidationResult) -> String {
     let values = || validation.configs.iter().filter_map(|setting| setting.value.as_ref());
     let errors = values().flat_map(|value| &value.errors).map(|message| ("error", message));

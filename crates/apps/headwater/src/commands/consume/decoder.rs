@@ -29,7 +29,8 @@ impl Decoder {
         }
     }
 
-    /// Appends the JSON of a key or value, or its bytes if it has no schema or does not fit it.
+    /// Appends a record's key or value to `out`, decoded to JSON. Appends the raw bytes instead if they have no schema or do not match
+    /// it.
     pub async fn write(
         &mut self,
         record: &ConsumedRecord<'_>,

@@ -35,7 +35,8 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
     Ok(format!("{{{}}}", members.join(",")))
 }
 
-/// A JSON member. Bytes that are not UTF-8 are encoded in Base64, and the name gets the suffix `Base64`.
+/// Formats `bytes` as the JSON object member `name`. Bytes that are not UTF-8 are encoded in Base64, and the name gets the suffix
+/// `Base64`.
 fn member(name: &str, bytes: Option<&[u8]>) -> String {
     match bytes.map(|bytes| str::from_utf8(bytes).map_err(|_| bytes)).transpose() {
         Ok(text) => format!(r#""{name}":{}"#, Value::from(text)),

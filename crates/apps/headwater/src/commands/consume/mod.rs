@@ -70,9 +70,9 @@ pub struct ConsumeArguments {
 const SILENCE: Duration = Duration::from_secs(1);
 /// The command fails after this many polls without progress.
 const MAX_SILENCES: u32 = 60;
-/// The number of polls without progress between two diagnoses of the cluster.
+/// After this many polls without progress, `headwater consume` checks the cluster again for the cause.
 const SILENCES_PER_DIAGNOSIS: u32 = 5;
-/// The factor by which `--tail` extends its search range.
+/// The factor by which `--tail` widens the offset range that it reads when it has found too few records.
 const TAIL_GROWTH: i64 = 16;
 const ISOLATION_KEY: &str = "isolation.level";
 
@@ -249,7 +249,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The lines of a batch, and the offsets after the records that were read.
+    /// Formats a batch of consumed records as output lines. Also returns the next offset to read in each partition.
     async fn format(&mut self, batch: &Batch) -> Result<(Vec<u8>, Offsets), Failure> {
         let (mut text, mut next_offsets) = (Vec::new(), Offsets::new());
         for record in batch.records() {
@@ -294,7 +294,8 @@ async fn commit(admin: &Admin, group: &str, offsets: Offsets) -> Result<(), Fail
     }
 }
 
-/// Chooses the isolation level and sets it in `given`. The flag overrides the user's properties file, which overrides the default.
+/// Chooses the isolation level and stores it in the consumer properties `given`. `--uncommitted` overrides the user's properties file,
+/// which overrides the default, `read_committed`.
 fn isolation(arguments: &ConsumeArguments, given: &mut Properties) -> IsolationLevel {
     if arguments.uncommitted {
         given.insert(ISOLATION_KEY.to_owned(), "read_uncommitted".to_owned());

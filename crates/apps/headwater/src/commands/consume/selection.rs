@@ -50,7 +50,8 @@ impl Selection {
         })
     }
 
-    /// Timestamps need not increase with offsets, so each one is compared.
+    /// Whether the record is in the selected time range and matches the filter. Every record's timestamp is checked, because timestamps
+    /// need not increase with offsets.
     pub async fn contains(&mut self, record: &ConsumedRecord<'_>) -> Result<bool, Failure> {
         let timestamp = record.timestamp();
         let is_in_range = self.since_ms.is_none_or(|since| timestamp >= since)

@@ -26,9 +26,9 @@ use crate::remote::watch::Watch;
 use crate::terminal::{self, OutputFormat};
 use uncommitted::UncommittedPartition;
 
-/// A lag up to this is checked for consisting only of transaction markers.
+/// The largest consumer lag for which the command checks whether the unread offsets are all transaction markers.
 const MAX_MARKERS: i64 = 8;
-/// The total timeout of the transaction marker checks of all groups.
+/// The total time limit, across all groups, for finding the transaction markers that are subtracted from consumer lag.
 const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -101,7 +101,8 @@ fn max_lag(uncommitted: &[UncommittedPartition]) -> i64 {
     uncommitted.iter().map(|it| it.max_lag).sum()
 }
 
-/// Scripts expect a number in each cell, so piped text has only the partitions with a committed offset.
+/// Removes the partitions without a committed offset from piped output, because scripts expect a number in each cell. Warns if they may
+/// have lag.
 fn omit_uncommitted(lag: &mut GroupLag) {
     let omitted = max_lag(&std::mem::take(&mut lag.uncommitted));
     if omitted > 0 {
@@ -184,7 +185,7 @@ async fn delete(admin: &Admin, names: &[String], format: OutputFormat) -> Result
     outcomes::report("Deleted", "group", format, deleted)
 }
 
-/// All groups, or the named one, with their positions.
+/// Reads the offsets and lag of the group `named`, or of all groups if it is `None`.
 async fn read(
     admin: &Admin,
     named: Option<&String>,

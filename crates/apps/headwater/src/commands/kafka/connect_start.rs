@@ -1,4 +1,4 @@
-//! `connect-standalone WORKER CONNECTOR…` and `connect-distributed WORKER`.
+//! Implements Kafka Connect's start scripts: `connect-standalone WORKER CONNECTOR…` and `connect-distributed WORKER`.
 
 use headwater_client::config::Properties;
 use headwater_tools::console::Console;

@@ -92,7 +92,8 @@ fn report_command_topic(plan: &Plan) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Returns the service configuration and the ignored settings. The service host warns of unknown settings that begin with `ksql.`.
+/// Translates a ksqlDB properties file to the SQL service's configuration, and also returns the ignored settings. The service host warns
+/// about unknown settings that begin with `ksql.`.
 fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     file.retain(|_, value| !value.is_empty());

@@ -1,5 +1,5 @@
-//! Kafka's scripts that need this program itself: `kafka-storage`, `kafka-server-start`, `kafka-server-stop`, those of
-//! Connect; and the scripts of Confluent's Schema Registry and of ksqlDB.
+//! Replacements for the scripts that need the server's code: `kafka-storage`, `kafka-server-start`, `kafka-server-stop`, and the scripts
+//! of Kafka Connect, Confluent Schema Registry and ksqlDB.
 
 mod connect_start;
 pub(super) mod ksql_start;

@@ -25,7 +25,7 @@ const REGISTRY_SETTINGS: &[&[&str]] = &[
     &["mode.mutability"],
 ];
 
-/// Name prefixes of settings that restrict access or protect data, each with the value that turns it off.
+/// The name prefixes of Confluent Schema Registry's security settings, each with the value that disables the feature.
 const RESTRICTIONS: &[(&str, &str)] = &[
     ("authentication.method", "NONE"),
     ("ssl.client.authentication", "NONE"),
@@ -79,7 +79,7 @@ pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
     )
 }
 
-/// Returns the service configuration and the ignored settings.
+/// Translates Confluent Schema Registry properties to Headwater's service configuration. Also returns the settings that were ignored.
 fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     refuse_restrictions(&file)?;
@@ -122,7 +122,8 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     Ok((plan, file.into_keys().collect()))
 }
 
-/// The settings in `file` that enable an unsupported restriction: those of Confluent's HTTP server and registry, and those in `more`.
+/// Returns the settings in a Confluent properties file that enable a restriction that Headwater would not enforce. Checks the known
+/// settings of Confluent's HTTP server and Schema Registry, plus those in `more`.
 pub(super) fn restrictions<'a>(file: &'a Properties, more: &[(&str, &str)]) -> Vec<&'a str> {
     let restricts = |(key, value): &(&String, &String)| {
         // Strip the prefix `listener.name.NAME.`, so that per-listener settings are checked too.

@@ -1,4 +1,4 @@
-//! `kafka-rest-start FILE`: the REST Proxy alone, configured by a properties file of Confluent's.
+//! `kafka-rest-start FILE`: runs only the REST Proxy, configured by a Confluent REST Proxy properties file.
 //!
 //! Startup fails if the file enables an access restriction that Headwater's REST Proxy does not implement. Other unknown settings only
 //! cause a warning.
@@ -64,8 +64,8 @@ fn translate(mut file: Properties) -> Result<Plan, Failure> {
             let brokers = Vec::from_iter(value.split(',').filter_map(servers::whole));
             plan.client.insert(name.to_owned(), brokers.join(","));
         } else if ["security.", "ssl.", "sasl."].iter().any(|start| name.starts_with(start)) {
-            // Keep an existing value, so that a setting with the prefix `client.` takes precedence: the settings are sorted by name, so
-            // it was inserted first.
+            // Do not overwrite an existing value: it comes from the same setting with the prefix `client.`, which takes precedence and
+            // was inserted first because the settings are sorted by name.
             plan.client.entry(name.to_owned()).or_insert(value);
         } else {
             plan.set(

@@ -1,5 +1,5 @@
-//! `kafka-{avro,json-schema,protobuf}-console-{producer,consumer}`: Kafka's console tools, with JSON on the console and
-//! records of a registered schema in the topic.
+//! `kafka-{avro,json-schema,protobuf}-console-{producer,consumer}`: console producers and consumers that convert between JSON on the
+//! console and records serialized with a registered schema.
 //!
 //! Different from Confluent's: a consumer shows the records of all three formats; without `schema.registry.url` the registry
 //! of a node on this machine is used, if there is one; rule sets and metadata are refused.

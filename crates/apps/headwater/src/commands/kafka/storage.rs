@@ -91,7 +91,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     }
 }
 
-/// The exception whose message the tool prints without the class name.
+/// The Java exception class for errors that `kafka-storage` prints as a plain message, without the class name.
 const TERSE: &str = "kafka.tools.TerseFailure";
 
 fn terse(message: impl Into<String>) -> Stop {

@@ -9,7 +9,8 @@ use headwater_serdes::{Frame, Part, RegistryClient, SchemaId, block_on, id_heade
 use super::ProduceArguments;
 use super::schema::InputFormat;
 
-/// The most ids that are looked up. Binary data that begins with a zero looks like a new schema id in every record.
+/// The maximum number of schema ids that are looked up. Without a limit, binary data that begins with a zero byte could cause a lookup of
+/// a different id for every record.
 const MAX_CHECKED_IDS: usize = 200;
 
 pub struct ContextCheck {
@@ -28,7 +29,8 @@ impl ContextCheck {
         Self { registry, checked: BTreeSet::new() }
     }
 
-    /// Warns once for each schema id that means another schema in `topic` than in the exported topic.
+    /// Checks an exported record that is being produced to a different topic. Warns, once per schema id, if the id does not identify the
+    /// same schema for `topic` as for the record's original topic.
     pub fn check(&mut self, topic: &str, record: &Record) {
         let Some(source) = record.topic.as_deref().filter(|source| *source != topic) else { return };
         // Skip dead letters: their schema ids are resolved in the schema context of the source topic named in their headers.

@@ -1,4 +1,5 @@
-//! Input of `produce` that is valid but probably not what the user meant. Each kind is reported once, and no record changes.
+//! Warns about `headwater produce` input that is valid but probably not what the user meant. Each kind of mistake is reported once, and
+//! the records are produced unchanged.
 
 use headwater_client::Record;
 

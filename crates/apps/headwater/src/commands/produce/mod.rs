@@ -136,7 +136,7 @@ async fn send_lines(
     writer.flush().await
 }
 
-/// Stops at the first record that cannot be read or does not fit its schema.
+/// Parses records from the input and produces them. Stops at the first record that cannot be parsed or does not match its schema.
 async fn import(
     arguments: &ProduceArguments,
     mut input: Input,
@@ -226,7 +226,7 @@ impl<'a> Writer<'a> {
         })
     }
 
-    /// Writes the earlier records, and fails.
+    /// Fails the command because of invalid input, after flushing the records from the preceding input lines.
     async fn refuse(&self, problem: impl std::fmt::Display) -> Result<(), Failure> {
         self.flush().await?;
         let written =
@@ -323,7 +323,7 @@ impl<'a> Writer<'a> {
     }
 }
 
-/// The record of a line, whose bytes stay as they are.
+/// Builds a record from an input line, splitting off the key if a key separator is set. The bytes are not converted.
 fn record(arguments: &ProduceArguments, line: &[u8]) -> Record {
     let line = line.strip_suffix(b"\n").unwrap_or(line);
     let line = line.strip_suffix(b"\r").unwrap_or(line);
@@ -349,7 +349,7 @@ fn without_mark(line: &[u8]) -> Result<&[u8], Failure> {
     }
 }
 
-/// Reports the first error and the number of failed records.
+/// Fails if any record could not be produced. The message has the first error and the number of failed records.
 fn check(failures: &[Error], lines: u64) -> Result<(), Failure> {
     match failures {
         [] => Ok(()),

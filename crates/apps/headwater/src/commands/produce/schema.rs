@@ -76,7 +76,8 @@ pub enum Sign {
     Comma,
 }
 
-/// `None` if the lines are sent as they are.
+/// Creates the importer that parses and encodes the input of `produce`. Returns `None` if no input format or schema is given, in which
+/// case each line is sent unchanged.
 pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failure> {
     let given = &arguments.schema;
     let format = match given.input_format {
@@ -107,7 +108,8 @@ pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failur
     })))
 }
 
-/// The latest version of a subject, or a file after its registration. `--message`, `--schema-type` and `--reference` are for values.
+/// Resolves `name` to a registered schema: the latest version of that subject, or a schema file, which is then registered. The options
+/// `--message`, `--schema-type` and `--reference` apply only to the value's schema.
 fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<RegisteredSchema, Failure> {
     let registry = arguments.registry.require(&arguments.server)?;
     let own_subject = topic_subject(arguments.topic.name(), part);
@@ -143,7 +145,8 @@ fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<Register
     Ok(RegisteredSchema { id, codec })
 }
 
-/// Warns if the topic's values have a schema. Plain lines need no registry, so one that is slow or fails is ignored.
+/// Warns if plain text is being produced to a topic that has a registered value schema. A slow or failing schema registry is ignored,
+/// because producing plain text does not need it.
 pub fn warn_if_registered(arguments: &ProduceArguments) {
     let Ok(Some(registry)) = arguments.registry.find(&arguments.server) else { return };
     let subject = topic_subject(arguments.topic.name(), Part::Value);

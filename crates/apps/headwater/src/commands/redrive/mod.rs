@@ -144,7 +144,8 @@ pub fn run(arguments: &RedriveArguments) -> Result<ExitCode, Failure> {
     })
 }
 
-/// The first signal ends the run between two transactions, so that no consumer has to wait for a timeout.
+/// Resends the dead letters, or only previews that unless `--execute` is given. The first shutdown signal stops the sending between two
+/// transactions, so that consumers need not wait for an open transaction to time out.
 async fn redrive(
     runtime: &Runtime,
     clients: &BaseConfig,

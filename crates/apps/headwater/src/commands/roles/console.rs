@@ -11,8 +11,8 @@ use crate::services::{self, ALLOW_PUBLIC, Plan};
 /// The prefix of Kafka client settings.
 const CLIENT: &str = "client.";
 
-/// Name prefixes of variables that protect the UI or the data, each with the value that turns it off. Spring accepts several spellings,
-/// so names are compared by their letters and digits.
+/// The name prefixes of environment variables with which other Kafka UIs restrict access to the UI or to data, each with the value that
+/// disables the restriction. Spring accepts several spellings, so only letters and digits are compared.
 const RESTRICTIONS: &[(&str, &str)] = &[
     ("AUTHTYPE", "DISABLED"),
     ("AUTHENABLED", "false"),

@@ -71,7 +71,8 @@ const ROLES: &[Role] = &[
     },
 ];
 
-/// Returns each service role's selectors, default port and health check path as JSON, from which the manual is generated.
+/// Describes each service role as JSON for the generated manual: the environment variables that select it, its default port and its
+/// health check path.
 pub fn definitions() -> Value {
     ROLES.iter().map(|role| json!({"selectors": role.selectors, "port": role.default_port, "health_path": role.health_path})).collect()
 }
@@ -79,7 +80,8 @@ pub fn definitions() -> Value {
 /// The environment variable that shows that the configuration was written for Debezium's container image. `BOOTSTRAP_SERVERS` is too
 /// common to show that.
 const DEBEZIUM_SELECTOR: &str = "CONFIG_STORAGE_TOPIC";
-/// The worker settings that Debezium's image takes without a prefix: variable, setting and default.
+/// The worker settings that Debezium's container image reads from environment variables without the `CONNECT_` prefix, as (variable,
+/// setting, default).
 const DEBEZIUM_SETTINGS: &[(&str, &str, Option<&str>)] = &[
     ("BOOTSTRAP_SERVERS", "bootstrap.servers", None),
     ("GROUP_ID", "group.id", Some("1")),
@@ -135,7 +137,8 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The selected service, or `None` for a node. A node's variables take precedence, because containers often share one environment file.
+/// Determines from a container's environment variables which service to run; `None` means a Kafka node. Variables that configure a node
+/// take precedence, because containers often share one environment file.
 fn select(variables: &Properties) -> Result<Option<&'static Role>, Failure> {
     if from_env::describes_node(variables) {
         return Ok(None);
@@ -174,7 +177,7 @@ fn settings_after(prefix: &str, variables: &Properties) -> Result<Properties, Fa
     Ok(settings)
 }
 
-/// The `-DNAME=VALUE` options in the variable `name`, which has JVM options.
+/// Extracts the Java system properties (`-DNAME=VALUE`) from the JVM options in the environment variable `name`.
 fn system_properties(variables: &Properties, name: &str) -> Properties {
     let options = variables.get(name).map_or("", String::as_str).split_whitespace();
     let pairs = options.filter_map(|option| option.strip_prefix("-D")?.split_once('='));

@@ -259,13 +259,13 @@ fn diff(
     Ok((out, json))
 }
 
-/// The items of a list that [`text::reasons`] has written.
+/// Converts the bulleted list of incompatibilities from [`text::reasons`] to a JSON array.
 fn problem_list(text: &str) -> Value {
     text.lines().filter_map(|line| line.strip_prefix("- ")).collect()
 }
 
 impl Registration {
-    /// Reads the file, and warns of keywords that the registry accepts but that no record can be checked against.
+    /// Reads the schema file. Warns about schema keywords that the registry accepts but that record validation cannot evaluate.
     fn read(&self, registry: &RegistryClient) -> Result<SchemaText, Failure> {
         let schema = self.options.read(&self.file, registry)?;
         // Ignore schema parse errors here, because the registry reports them.

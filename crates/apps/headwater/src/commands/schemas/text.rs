@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use headwater_serdes::SchemaType;
 use similar::{Algorithm, ChangeTag, capture_diff_slices_deadline};
 
-/// After this time, a diff replaces the remaining changed regions as a whole.
+/// The time limit for computing a schema diff. After it, each remaining changed region is shown as replaced entirely.
 const DIFF_TIME: Duration = Duration::from_secs(2);
 const CONTEXT_LINES: usize = 3;
 
@@ -46,7 +46,8 @@ pub fn pretty(format: SchemaType, stored: &str) -> String {
     out + "\n"
 }
 
-/// The changed lines after `-` and `+`, with a few of those around them. Empty if the texts are equal.
+/// Returns a diff of two texts: removed lines start with `-` and added lines with `+`, with a few lines of context. Empty if the texts
+/// are equal.
 pub fn diff(old: &str, new: &str) -> String {
     let lines = marked_lines(&old.lines().collect::<Vec<_>>(), &new.lines().collect::<Vec<_>>());
     let (mut out, mut has_gap) = (String::new(), false);
@@ -77,7 +78,8 @@ fn marked_lines<'a>(old: &[&'a str], new: &[&'a str]) -> Vec<(char, &'a str)> {
         .collect()
 }
 
-/// A line for each of a registry's `messages`, which only resemble JSON. The old schema's text is left out.
+/// Formats a schema registry's incompatibility `messages` as readable lines, omitting the old schema's text. The messages resemble JSON,
+/// but are not valid JSON.
 pub fn reasons(messages: &[String]) -> String {
     let line = |message: &String| {
         if let Some(version) = message.strip_prefix("{oldSchemaVersion: ") {

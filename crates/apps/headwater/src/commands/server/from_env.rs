@@ -45,7 +45,7 @@ const NOT_KEYS: &[&str] = &[
 const DEFAULTS: &[(&str, &str)] =
     &[("process.roles", "broker,controller"), ("node.id", "1"), ("controller.listener.names", CONTROLLER)];
 const CONTROLLER: &str = "CONTROLLER";
-/// The controller's port, and the fallback if a client listener uses the first.
+/// The controller listener's default port, and a fallback port for when a client listener already uses the default.
 const CONTROLLER_PORTS: [u16; 2] = [9093, 19093];
 const ADVERTISED: &str = "PLAINTEXT://localhost:9092";
 
@@ -82,7 +82,7 @@ fn has_node_variable(variables: &Texts, prefix: &str) -> bool {
     names.iter().any(|name| variables.contains_key(&format!("{prefix}{name}")))
 }
 
-/// Reads the mounted file, if there is one, and the environment.
+/// Reads the node's settings from the properties file mounted into the container, if there is one, and from environment variables.
 pub fn read() -> Result<FromEnv, Failure> {
     let mut variables = variables();
     let file = mounted_file().map(settings::read).transpose()?.unwrap_or_default();
@@ -210,7 +210,7 @@ fn variable(key: &str) -> String {
     format!("{PREFIX}{}", name.to_uppercase())
 }
 
-/// Rewrites the `--override` advice in an error message as environment variables.
+/// Rewrites each `--override KEY=VALUE` suggestion in an error message as the equivalent environment variable.
 pub fn in_variables(failure: Failure) -> Failure {
     let mut pieces = failure.0.split("--override ");
     let mut text = pieces.next().unwrap_or_default().to_owned();
@@ -221,7 +221,7 @@ pub fn in_variables(failure: Failure) -> Failure {
     Failure(text)
 }
 
-/// The advertised listeners with their hosts replaced by `0.0.0.0`.
+/// Derives `listeners` from the advertised listeners, by replacing each host with `0.0.0.0`.
 fn everywhere(advertised: &str) -> String {
     let listener = |listener: &str| match (listener.split_once("://"), listener.rsplit_once(':')) {
         (Some((name, _)), Some((_, port))) => format!("{name}://0.0.0.0:{port}"),

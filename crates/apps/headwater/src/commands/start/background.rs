@@ -14,7 +14,7 @@ use crate::failure::Failure;
 use crate::launch::{STANDARD_OUTPUT, banner, hidden_overrides};
 use crate::nodes::{self, Running};
 
-/// A larger log file is rotated at the next start. One old file is kept.
+/// The size above which a background node's log output file is rotated at the next start. One old file is kept.
 const MOST_LOG_BYTES: u64 = 10 << 20;
 
 /// The interval between readiness checks of the new process.

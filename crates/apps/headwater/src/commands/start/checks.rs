@@ -1,4 +1,4 @@
-//! Starts that `headwater start` refuses because they would split or damage a cluster. Nothing is written before these checks.
+//! Checks that make `headwater start` fail if starting the node would split or damage a cluster. They run before anything is written.
 
 use std::collections::BTreeSet;
 use std::io::Read as _;

@@ -23,12 +23,13 @@ use crate::remote::connect;
 use crate::remote::{credentials, servers};
 use crate::storage::{self, first_format};
 
-/// Timeouts for connecting, for the requests of a first join, and for those of a later start, which can proceed without a response.
+/// The timeout for connecting to the cluster to join. The next two constants are request timeouts: for the first join, and for a later
+/// start, which can proceed without a response.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const FIRST_TIMEOUT_MS: u32 = 15_000;
 const LATER_TIMEOUT_MS: u32 = 2_000;
 const UNFINISHED: &str = "The node runs. `headwater cluster grow` continues from here.";
-/// How many ports or node ids are tried, one after the other.
+/// The maximum number of consecutive ports or node ids that a joining node tries in order to find a free one.
 const TRIES: u16 = 100;
 
 /// Formats a new directory for the cluster of the broker at `server`. If the node has already joined, updates its controller addresses.
@@ -67,7 +68,8 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
     let requested = arguments.tiered_storage.as_deref();
     let location = tiered::location(local_directory.unwrap_or(folder), requested)?;
     let arguments = &StartArguments { tiered_storage: location.clone(), ..arguments.clone() };
-    // Share the services only with a node on this machine, because they listen on loopback by default.
+    // Join the existing node's services (such as Connect) only if that node is on this machine, because they listen on loopback by
+    // default.
     let has_services = local.as_ref().is_some_and(|node| node.services.is_some());
     if let Some(directory) = local_directory.filter(|_| has_services) {
         member.shared_services =
@@ -93,7 +95,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
         member.node_id = claim_id(&session, &view).await?;
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         member.save(folder)?;
-        // Store the tiered storage location, unless it is from the command line: that is stored once the node has started with it.
+        // Store the tiered storage location. A location given on the command line is stored later, after the node has started with it.
         tiered::store(folder, location.as_deref().filter(|_| requested.is_none()))?;
         first_format::with_voters(
             &config,
@@ -243,7 +245,8 @@ async fn check_listeners(session: &Session, view: &View, own: &str) -> Result<()
     }
 }
 
-/// Refuses a cluster with tiered storage. Its location cannot be copied, because brokers hide `rsm.config.*`.
+/// Fails if the cluster to join uses tiered storage, and tells the user to pass `--tiered-storage`. The location cannot be read from the
+/// other brokers, because they hide `rsm.config.*`.
 async fn check_not_tiered(session: &Session, view: &View) -> Result<(), Failure> {
     if broker_setting(session, view, SYSTEM_ENABLE).await?.as_deref() == Some("true") {
         return Err(Failure(
@@ -275,7 +278,8 @@ async fn claim_id(session: &Session, view: &View) -> Result<i32, Failure> {
             match outcome {
                 Err(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => {}
                 Err(error) => return Err(Failure::about(name, error)),
-                // Skip this node id: another node has already reserved it, registered, and deleted its reservation topic.
+                // A node id is reserved by creating a topic. Skip this id although that succeeded: another node has already registered
+                // with it, and has deleted its own reservation topic.
                 Ok(_) if session.controllers(view).await?.contains_key(&id) => {
                     session.admin.delete_topics(std::slice::from_ref(&name)).await?;
                 }

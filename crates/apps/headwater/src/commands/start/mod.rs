@@ -119,7 +119,7 @@ pub fn run_demo(arguments: &StartArguments, applications: &PostStartTask) -> Res
     run_in(folder.path(), Some(&folder), Purpose::Demo(applications), arguments)
 }
 
-/// The command that starts the node, with the work that it runs alongside the node.
+/// Which command is starting the node: `start`, `run` with its child command, or `demo` with its post-start task.
 #[derive(Clone, Copy)]
 enum Purpose<'a> {
     Start,
@@ -158,7 +158,7 @@ fn run_in(
     let (quiet, balances) = (arguments.quiet, arguments.balance);
     let complete: &PostStartTask = &move |runtime, node| {
         Box::pin(async move {
-            // Only warn if growing the cluster fails, because the joined node can still serve clients.
+            // Only warn if the steps that follow joining the cluster fail, because the new node can still serve clients.
             if let Err(failure) = join::complete(&runtime, &node, quiet, balances).await {
                 tracing::warn!("{failure}");
             }
@@ -170,7 +170,8 @@ fn run_in(
         Purpose::Run(companion) => ("run", Some(companion), None),
         Purpose::Demo(applications) => ("demo", None, Some(applications)),
     };
-    // Store the protected resource names just before the node is ready: before any service writes, but not on a failed start.
+    // Store the names of the ACL-protected internal resources just before the node is ready. That is before any service writes to them,
+    // but late enough that a failed start stores nothing.
     let is_secured = secured.is_some();
     let store_options: &dyn Fn() -> Result<(), Failure> = &|| {
         tiered::store(directory, arguments.tiered_storage.as_deref())?;

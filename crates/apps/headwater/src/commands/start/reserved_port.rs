@@ -6,8 +6,8 @@ use std::time::Duration;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// A port that has an open connection but no listener. The system does not choose it for another socket, while a listener with
-/// `SO_REUSEADDR` can bind it by its number.
+/// A TCP port that is reserved by keeping a connection open on it, without a listener. The OS does not assign it to another socket, but a
+/// listener with `SO_REUSEADDR` can still bind it explicitly.
 pub struct ReservedPort {
     _connection: [TcpStream; 2],
 }

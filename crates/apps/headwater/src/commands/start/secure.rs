@@ -34,7 +34,7 @@ const SHARED: [(&str, u32); 3] =
     [(AUTHORITY_FILE, PUBLIC), (CLIENT_FILE, SECRET), (AUTHORITY_KEY_FILE, SECRET)];
 
 const USER: &str = "admin";
-/// The principal of the services.
+/// The user name with which the node's HTTP services authenticate to Kafka.
 const SERVICES_USER: &str = "headwater-services";
 const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const LISTENER: &str = "SASL_SSL";
@@ -75,7 +75,8 @@ impl Secured {
         Ok(Some(Self { folder, password }))
     }
 
-    /// The credentials of a node that joins the broker at `server`. They are copied from that broker's directory if this user runs it.
+    /// Loads the CA and password for a node that joins the cluster of the broker at `server`. If the current user runs that broker on
+    /// this machine, the files are first copied from its data directory.
     pub fn of_joining(
         folder: &Path,
         server: &str,
@@ -101,7 +102,7 @@ impl Secured {
         self.folder.join(CLIENT_FILE)
     }
 
-    /// Configures SASL over TLS for the node's listeners, and a token over TLS for its metrics.
+    /// Configures SASL over TLS for the node's listeners, and token authentication over TLS for its metrics endpoint.
     pub fn configure(&self, texts: &mut BTreeMap<String, String>) {
         for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
@@ -153,7 +154,8 @@ impl Secured {
         ))
     }
 
-    /// Gives the services their principal and the node's certificate, unless the user has configured others.
+    /// Configures the HTTP services to authenticate to Kafka as their own SASL user and to serve TLS with the node's certificate, unless
+    /// the user has configured other credentials or another key store.
     pub fn configure_services(&self, plan: &mut Plan) {
         let path = |name| self.folder.join(name).display().to_string();
         if plan.client.is_empty() {
@@ -177,7 +179,8 @@ impl Secured {
         }
     }
 
-    /// Creates the missing files, and issues the node's certificate, which also covers `more_names`.
+    /// Creates a secured node's CA and client configuration files if they are missing, and issues the node's certificate, which also
+    /// covers the host names in `more_names`.
     pub fn write(&self, config: &NodeConfig, more_names: Vec<String>) -> Result<(), Failure> {
         files::make_private(&self.folder)?;
         let key_file = self.folder.join(AUTHORITY_KEY_FILE);
@@ -185,7 +188,8 @@ impl Secured {
             let authority = authority::new_authority()?;
             self.put(AUTHORITY_FILE, PUBLIC, &authority.certificate)?;
             self.write_clients(&authority.certificate)?;
-            // The CA key marks the directory as secured, so it is written last.
+            // Write the CA's private key after the CA certificate and the client configuration, because its presence marks the data
+            // directory as secured.
             self.put(AUTHORITY_KEY_FILE, SECRET, &authority.key)?;
         }
         if !self.folder.join(LIBRDKAFKA_FILE).exists() {
@@ -197,8 +201,9 @@ impl Secured {
         self.put(NODE_FILE, SECRET, &format!("{}{}", node.key, node.certificate))
     }
 
-    /// Makes the log directories private, as [`Secured::write`] does the data directory; overrides may put them elsewhere. They contain
-    /// the records, and the metadata log has passwords that were set with `kafka-configs`. The node itself reports a missing directory.
+    /// Restricts the log directories to their owner, because they contain the records and passwords set with `kafka-configs`.
+    /// [`Secured::write`] does this for the data directory, but log directories can be configured elsewhere. Missing directories are
+    /// skipped, because the node reports them.
     pub fn protect_logs(config: &NodeConfig) -> Result<(), Failure> {
         let directories = config.log_dirs.iter().chain([&config.metadata_log_dir]).map(Path::new);
         directories.filter(|directory| directory.is_dir()).try_for_each(files::make_private)
@@ -269,13 +274,14 @@ pub fn accept_sign_on(services: &Plan, texts: &mut BTreeMap<String, String>) {
     for (setting, value) in defaults {
         texts.entry(setting.to_owned()).or_insert_with(|| value.to_owned());
     }
-    // Reserve the super users' names, because the OAuth identity provider may have accounts with the same names.
+    // Prevent OAuth accounts from authenticating under the super users' names, which the identity provider could also assign.
     let reserved = texts.entry("headwater.oauth.reserved.users".to_owned()).or_default();
     let users = reserved.split(',').map(str::trim).filter(|user| !user.is_empty());
     *reserved = Vec::from_iter(BTreeSet::from_iter(users.chain([USER, SERVICES_USER]))).join(",");
 }
 
-/// The cluster-wide settings of a new secured cluster. An existing cluster keeps the defaults, on which its clients may rely.
+/// Returns the cluster-wide setting that enables `headwater.acl.strict.subjects` for a new secured cluster, unless it is already
+/// configured. An existing cluster keeps the default, on which its clients may rely.
 pub fn new_cluster_settings(config: &NodeConfig) -> Option<(String, String)> {
     const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
     (!config.is_set(STRICT_SUBJECTS)).then(|| (STRICT_SUBJECTS.to_owned(), "true".to_owned()))

@@ -16,14 +16,15 @@ use crate::services::{
 };
 use crate::{address, settings};
 
-/// The value of `--services` without an address.
+/// The value of `--services` that enables the HTTP services without specifying an address.
 pub const ON: &str = "on";
-/// The value of `--services` that `--cluster` passes to its first node, which then behaves as with a plain `start`.
+/// The `--services` value with which a node selects its services as a plain `headwater start` does. `start --cluster` passes it to its
+/// first node.
 const AUTO: &str = "auto";
-/// How soon the services of a cluster's node notice the first connector or query that another node has created.
+/// In a multi-node cluster, how often a node's idle services check whether another node has created the first connector or SQL query.
 const RESUME_INTERVAL_MS: &str = "2000";
 
-/// The services of a node, if it has any. Nothing is written or bound.
+/// Determines which HTTP services a node will run, and their settings; `None` if there are none. Writes no files and binds no sockets.
 pub fn plan(
     member: &Member,
     arguments: &StartArguments,
@@ -72,7 +73,8 @@ pub fn plan(
 
 fn demand(member: &Member, arguments: &StartArguments) -> Demand {
     let is_for_tests = arguments.ephemeral || arguments.with_parent || member.listen.port == 0;
-    // Check the node id too, because a node that has joined a cluster is later restarted without `--join`.
+    // Decide whether this is the cluster's first node, which runs the services by default. Check the node id too, because a node that has
+    // joined a cluster is later restarted without `--join`.
     let is_first = arguments.cluster.is_some() || arguments.join.is_none() && member.node_id == 1;
     match arguments.services.as_deref() {
         Some(AUTO) if is_for_tests => Demand::None,
@@ -84,7 +86,8 @@ fn demand(member: &Member, arguments: &StartArguments) -> Demand {
     }
 }
 
-/// Lets SQL give the groups of its queries a short session timeout. Other groups keep the default.
+/// Lowers the minimum session timeout and heartbeat interval of streams groups, so that the SQL service can configure a short session
+/// timeout for its queries. Other groups keep the default timeout.
 pub fn allow_short_sessions(member: &Member, arguments: &StartArguments, texts: &mut Properties) {
     if member.controller_port.is_some() || demand(member, arguments) != Demand::None {
         texts.extend(properties([
@@ -94,14 +97,14 @@ pub fn allow_short_sessions(member: &Member, arguments: &StartArguments, texts: 
     }
 }
 
-/// The arguments about services for the first node of `--cluster`.
+/// Builds the command-line arguments that configure the HTTP services of the first node started by `--cluster`.
 pub fn arguments_of_first(arguments: &StartArguments) -> Vec<String> {
     let has_listener =
         || arguments.overrides.iter().any(|pair| pair.split('=').next().map(str::trim) == Some(LISTENER));
     let choice = match &arguments.services {
         Some(choice) => choice,
         None if arguments.usual_ports => ON,
-        // The child process does not get `--ephemeral`, so turn its services off explicitly.
+        // `--ephemeral` turns the services off by default, but is not passed to the child node, so turn them off explicitly.
         None if arguments.ephemeral && !has_listener() => OFF,
         None => AUTO,
     };
@@ -109,8 +112,8 @@ pub fn arguments_of_first(arguments: &StartArguments) -> Vec<String> {
     std::iter::once(format!("--services={choice}")).chain(usual_ports).collect()
 }
 
-/// The services arguments for another node. It runs them if the first node does, on a free port of the same host and with its own
-/// state.
+/// Builds the command-line arguments that configure the HTTP services of an additional node. It runs the services only if the first node
+/// does, on a free port of the same host and with its own state directory.
 pub fn arguments_of_other(first: Option<&Plan>, directory: &Path) -> Vec<String> {
     let Some(first) = first else { return vec![format!("--services={OFF}")] };
     let with_free_port = |setting| {

@@ -129,14 +129,16 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Prepar
     let secured = Secured::of(&directories[0], arguments)?;
     let config = configuration(&directories[0], &members[0], arguments, secured.as_ref())?;
     match super::checks::nodes_are_authorized(&config, directories.len()) {
-        // Only warn for an existing cluster, whose metadata snapshot may have ACLs that authorize its nodes.
+        // The configuration does not authorize the nodes themselves. For an existing cluster only warn, because its metadata snapshot may
+        // have ACLs that do.
         Err(failure) if !is_new => tracing::warn!("{failure}"),
         checked => checked?,
     }
     let services = services::plan(&members[0], arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
-        // Copy the other nodes' protected resource names to the first node, which misses those of a start that it did not complete.
+        // Copy the names of the ACL-protected internal resources from the other nodes to the first node. Its own list is incomplete if it
+        // failed to finish an earlier startup.
         directories[1..]
             .iter()
             .try_for_each(|directory| super::protected_names::copy(directory, &directories[0]))?;
@@ -173,7 +175,8 @@ fn format(
     let controllers: Vec<_> =
         voters.iter().map(|it| HostPort { host: it.host.clone(), port: it.port }.to_string()).collect();
     let cluster_id = storage::random_uuid()?.to_string();
-    // Enable eligible leader replicas for a multi-node cluster, so that partitions need not wait for the node that stopped last.
+    // Enable eligible leader replicas (KIP-966) for a multi-node cluster, so that after a full shutdown, partitions can elect a leader
+    // without waiting for the node that stopped last.
     let levels = Levels { eligible_leader_replicas: i16::from(directories.len() > 1), ..Levels::DEFAULT };
     for (id, (member, directory)) in (1..).zip(members.iter_mut().zip(directories)) {
         (member.node_id, member.controllers) = (id, controllers.join(","));

@@ -12,7 +12,8 @@ use crate::settings;
 const FILE: &str = ".headwater_tiered";
 const LOCATION: &str = "location";
 
-/// The stored location, or else the `requested` one. It is an error if they differ.
+/// Returns the tiered storage location that is stored in the data directory, or `requested` if none is stored. Fails if both exist and
+/// differ.
 pub fn location(directory: &Path, requested: Option<&str>) -> Result<Option<String>, Failure> {
     match (read(directory)?, requested) {
         (Some(stored), Some(requested)) if stored != requested => Err(Failure(format!(

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use super::health::{Health, Severity};
 use super::rows::ROWS;
 
-/// One JSON object on several lines. Unknown values are `null`.
+/// Formats the `headwater status` report as one multi-line JSON object. Unknown values are `null`.
 pub fn text(health: &Health) -> String {
     let mut out = Object::default();
     out.field("healthy", health.is_healthy().to_string());

@@ -133,8 +133,8 @@ impl Broker<'_> {
     /// Adds the integrity reports of the brokers that respond. Returns whether they could be read.
     async fn read_integrity(&self, health: &mut Health, brokers: &[i32]) -> bool {
         let report = match *brokers {
-            // Query a single broker without using its advertised address, which may be unreachable from here, as in a container's health
-            // check.
+            // If the cluster has only one broker, do not use its advertised address, which may be unreachable from here, as in a
+            // container's health check.
             [id] if health.cluster.brokers == 1 => IntegrityReport::of_sole_broker(&self.admin, id).await,
             _ => IntegrityReport::of(&self.admin, brokers, &[]).await,
         };

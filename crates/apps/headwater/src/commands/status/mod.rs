@@ -81,7 +81,7 @@ const INTERVAL_S: f64 = 1.0;
 const TIMEOUT_S: f64 = 5.0;
 
 impl StatusArguments {
-    /// The arguments of `cluster status`.
+    /// Builds the `headwater status` arguments that are equivalent to `headwater cluster status`.
     pub fn of(server: &ServerOption, format: OutputFormat) -> Self {
         Self {
             node: None,

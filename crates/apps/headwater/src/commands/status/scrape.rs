@@ -7,7 +7,7 @@ use headwater_health::Samples;
 use crate::failure::Failure;
 use crate::remote::read;
 
-/// The metrics of a node.
+/// Scrapes the metrics endpoint of the node at `address`.
 pub fn get(address: &str, timeout: Duration) -> Result<Samples, Failure> {
     let samples = Samples::parse(&read(address, "/metrics", timeout)?);
     if samples.of("headwater_info").is_empty() {

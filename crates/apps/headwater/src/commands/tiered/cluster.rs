@@ -51,7 +51,7 @@ impl<'a> Cluster<'a> {
         })
     }
 
-    /// Reads the topics again, and returns an offset of each partition that has a leader.
+    /// Refreshes the topic list, and returns the offset that `spec` selects for each partition that has a leader.
     async fn read_offsets(&mut self, spec: OffsetSpec) -> Result<BTreeMap<TopicPartition, i64>, Failure> {
         let mut names = BTreeSet::new();
         names.extend(self.admin.list_topics(false).await?.into_iter().map(|it| it.name));

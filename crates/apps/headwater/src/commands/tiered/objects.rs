@@ -1,4 +1,4 @@
-//! Lists the store, and checks the objects of one segment.
+//! Lists the objects in tiered storage, and checks the objects that make up a remote segment.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -25,7 +25,7 @@ pub type Listing = BTreeMap<String, u64>;
 #[error("{subject}: {message}.")]
 pub struct Problem {
     kind: &'static str,
-    /// An object's key, or a partition.
+    /// The object store key or the partition that has the problem.
     subject: String,
     message: String,
 }

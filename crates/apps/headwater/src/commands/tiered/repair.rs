@@ -1,4 +1,5 @@
-//! `headwater tiered sweep` and `rebuild`. Both only append to the metadata topic, and can be repeated.
+//! The repair commands `headwater tiered sweep` and `headwater tiered rebuild`. Both only append to the remote log metadata topic, and
+//! are safe to repeat.
 
 use headwater_base::NodeId;
 use headwater_health::words::{size, things};
@@ -55,7 +56,8 @@ pub async fn rebuild(
     execute: bool,
     observer: &mut dyn Observer,
 ) -> Result<Value, Failure> {
-    // List the store's objects before refreshing the metadata, so that it includes every listed segment still being copied.
+    // List the remote objects first and refresh the remote log metadata afterwards. A segment that is still being uploaded then appears
+    // in the metadata, and is not mistaken for an unknown one.
     let mut unknown = objects.list(cluster.topic).await?;
     cluster.refresh().await?;
     cluster.remove_known(&mut unknown);
@@ -101,7 +103,8 @@ pub async fn rebuild(
     Ok(json!({"segments": added, "skipped": skipped, "problems": problems, "executed": execute}))
 }
 
-/// The segment that a manifest describes, if its objects are complete.
+/// Reads a remote segment's metadata from its manifest object. Fails if the manifest is unreadable or the segment's objects are
+/// incomplete.
 async fn read_segment(objects: &Objects, key: &str, listing: &Listing) -> Result<RemoteSegment, Problem> {
     let segment = described_segment(&objects.get(key, None).await?)
         .filter(|it| object_key(it, ObjectKind::Manifest) == key);

@@ -16,7 +16,7 @@ use super::objects::{Listing, Objects, Problem};
 use crate::failure::Failure;
 
 const CONCURRENT_SEGMENTS: usize = 8;
-/// The time that brokers get to record a topic's deletion, or to elect a leader.
+/// How long to wait before rechecking a suspected problem, so that brokers can finish recording a topic deletion or electing a leader.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(2);
 
 pub async fn run(
@@ -106,7 +106,7 @@ async fn check_segments<'a>(
     Ok(failed)
 }
 
-/// Compares the metadata with the cluster's topics and offsets.
+/// Checks the remote log metadata against the cluster's topics and partition offsets, and returns the problems found.
 fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
     let mut problems = Vec::new();
     for (topic, partition) in

@@ -11,14 +11,14 @@ use headwater_testkit::wait_until;
 use super::{Node, exits, numbers, partition};
 use crate::membership::{User, says};
 
-/// A file of the only topic of the backup `saved`.
+/// Returns the path of the backup file that starts at `offset`, for partition 0 of the only topic in the test backup named `saved`.
 fn file(user: &User, offset: i64) -> PathBuf {
     let mut topics = std::fs::read_dir(user.folder.path().join("saved/topics")).unwrap();
     topics.next().unwrap().unwrap().path().join(format!("0/{offset:020}.log"))
 }
 
-/// Runs a transactional pipeline until `is_done`: writes a record to the topic `id`, then commits `ID:OFFSET` to `left` and `right`
-/// together with the next input offset.
+/// Runs a transactional pipeline until `is_done`. Each step writes an input record to the topic named `id`. A transaction then writes
+/// `ID:OFFSET` to the topics `left` and `right`, and commits the next input offset.
 fn process(node: Node<'_>, id: &str, is_done: &AtomicBool) {
     node.client(async |runtime, _| {
         let input = Producer::from_properties(runtime, &node.properties(&[]))?;

@@ -27,8 +27,8 @@ impl Node<'_> {
         })
     }
 
-    /// Fills `orders` with records whose value is their offset: 3 to 9 with gzip, then an aborted transaction, then 12 in a committed
-    /// transaction.
+    /// Fills the topic `orders` so that its offsets have gaps: gzip-compressed records at offsets 3 to 9, an aborted transaction, and a
+    /// committed record at offset 12. Each visible record's value is its offset.
     pub(super) fn fill_with_gaps(self) {
         self.send("gzip", numbers(0..10).into_iter().map(|value| Record::new("orders", value)));
         self.delete_before("orders", 3);

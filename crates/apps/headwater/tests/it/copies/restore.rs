@@ -99,7 +99,8 @@ fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     target.ok("redrive dlq.jobs --execute");
     assert_eq!(target.values("jobs"), [numbers(10..30), numbers(10..12)].concat());
     says(&target.ok("kafka-configs --describe --group workers"), &["topic.name=dlq.jobs"]);
-    // Consume three jobs to reach job 12, because the two that were acknowledged last may be delivered again.
+    // Job 12 is the next unacknowledged record in the queue. Consume three, because the two that were acknowledged last may be delivered
+    // again first.
     assert!(target.ok(&format!("{work} 3")).lines().any(|job| job == "12"));
     output
 }

@@ -262,7 +262,8 @@ fn describe_producers_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec
     Ok(flatten(&format!("{message:#?}")))
 }
 
-/// Lists the entries by API key, because the two nodes support different sets.
+/// Formats an ApiVersions response as lines to compare. Entries are labelled by API key instead of by position, because Headwater and
+/// Kafka support different sets of APIs.
 fn api_versions_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
     let mut message = extended::api_versions_response::ApiVersionsResponse::decode(reader, version)
         .map_err(|error| error.to_string())?;

@@ -98,8 +98,8 @@ impl Steps {
         lines
     }
 
-    /// Waits until `cordoned` directories are cordoned, and records their description. Kafka responds before its broker has applied the
-    /// change.
+    /// Waits until the number of cordoned log directories equals `cordoned`, then records the DescribeLogDirs responses. The wait is
+    /// needed because Kafka acknowledges the change before the broker has applied it.
     fn settle(&mut self, cordoned: usize) {
         for _ in 0..MAX_POLLS {
             let described = self.described(5);

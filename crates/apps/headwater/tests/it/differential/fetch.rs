@@ -25,7 +25,7 @@ pub fn want(topic: &str, partition: i32, offset: i64) -> PartitionFetch<'_> {
     PartitionFetch { topic, partition, offset, epoch: -1, last_epoch: -1, max_bytes: MUCH }
 }
 
-/// The id of a topic. Names in angle brackets map to ids that no topic has.
+/// Returns the id of the named topic. A name in angle brackets yields an id that does not exist, for testing unknown topics.
 pub fn id_of(target: &Target, topic: &str) -> Uuid {
     match topic {
         "<zero>" => Uuid(0),

@@ -19,7 +19,7 @@ const IDENTITIES: &[&str] = &[
     "transactional_id",
 ];
 
-/// One line for each field that is not a structure itself, in the order of the message.
+/// Flattens a printed protocol message into one line per leaf field, in field order.
 pub fn flatten(printed: &str) -> Vec<String> {
     let mut lines = Vec::new();
     let mut open: Vec<Level> = Vec::new();

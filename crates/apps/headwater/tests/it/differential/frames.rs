@@ -1,4 +1,4 @@
-//! ApiVersions, unsupported versions and API keys, and malformed request bodies.
+//! Differential tests against Kafka for ApiVersions, unsupported versions and API keys, and malformed request bodies.
 
 use headwater_protocol::messages as m;
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
@@ -53,7 +53,7 @@ fn api_versions(target: &mut Target) {
     }
 }
 
-/// In version 5 a client may name the cluster and the node that it expects.
+/// Tests ApiVersions version 5, in which a client may state the cluster id and node id that it expects.
 fn expected_node(target: &mut Target) {
     use headwater_protocol::messages::{describe_cluster_request, describe_cluster_response};
     use headwater_protocol::messages_4_4::api_versions_request::ApiVersionsRequest;
@@ -79,9 +79,9 @@ fn expected_node(target: &mut Target) {
     }
 }
 
-/// A frame with a version 1 header, whichever header version the API requires.
+/// Builds a request frame with a version 1 header, even if the API requires another header version.
 fn raw_frame(target: &mut Target, key: i16, version: i16, body: &[u8]) -> Vec<u8> {
-    // Allocate a correlation id by building a frame and copying its third header field.
+    // Get the next correlation id by building a dummy Metadata request and copying the id from its header.
     let template = target.frame(ApiKey::Metadata, 1, &[]);
     let mut writer = Writer::new();
     let at = writer.begin_frame();

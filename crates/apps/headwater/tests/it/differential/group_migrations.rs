@@ -11,7 +11,7 @@ use super::consumer_groups::{alive, beat, joining, settle, show};
 use super::groups::{heartbeat, join, sync};
 use super::target::{Target, body};
 
-/// An assignment of all partitions of `plain`, in the consumer protocol's encoding.
+/// An assignment of all partitions of the test topic `plain`, in the consumer protocol's encoding.
 const ALL_OF_PLAIN: &[u8] =
     b"\0\0\0\0\0\x01\0\x05plain\0\0\0\x03\0\0\0\0\0\0\0\x01\0\0\0\x02\xff\xff\xff\xff";
 

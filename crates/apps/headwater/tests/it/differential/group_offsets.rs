@@ -144,7 +144,7 @@ fn ask_deletes(target: &mut Target, what: &str, group: &str) {
     target.ask_raw(&format!("delete offsets: {what}"), ApiKey::OffsetDelete, 0, &body(&request, 0));
 }
 
-/// Offset requests of consumers that use manual assignment.
+/// Sends the test's offset requests for groups without members, as consumers with manual assignment do.
 pub fn without_members(target: &mut Target) {
     ask_fetches(target, "no group", "nosuch");
     ask_fetches(target, "an empty group id", "");

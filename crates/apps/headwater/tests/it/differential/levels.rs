@@ -83,7 +83,7 @@ fn update(target: &mut Target, feature: &str, max_version_level: i16, upgrade_ty
     send(target, &format!("{feature} {max_version_level}"), &request);
 }
 
-/// Allows everything on a topic from `host`, which denies it from other hosts.
+/// Creates an ACL that allows all operations on `topic` from `host`. Since the topic then has an ACL, other hosts are denied.
 fn allow(target: &mut Target, topic: &str, host: &str) {
     let acl = AclCreation {
         resource_type: 2,

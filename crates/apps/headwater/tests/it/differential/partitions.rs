@@ -106,7 +106,7 @@ fn more_partitions(target: &mut Target) {
     }
 }
 
-/// The added partitions exist, are empty, and accept records.
+/// Tests that partitions added by CreatePartitions exist, are empty, and accept records.
 fn live_partitions(target: &mut Target) {
     target.learn_topics(&["grows-v3"]);
     let topic = MetadataRequestTopic { name: Some("grows-v3".to_owned()), ..MetadataRequestTopic::default() };

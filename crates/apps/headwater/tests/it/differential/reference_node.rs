@@ -1,4 +1,4 @@
-//! Apache Kafka in a process of its own.
+//! Runs Apache Kafka in a separate process, as the reference for the differential tests.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Share groups (KIP-932): membership, other APIs on such a group, and its offsets.
+//! Compares share groups (KIP-932) with Apache Kafka's: membership, offsets, and how other APIs treat a share group.
 
 use std::time::Duration;
 

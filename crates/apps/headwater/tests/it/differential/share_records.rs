@@ -1,4 +1,5 @@
-//! ShareFetch and ShareAcknowledge: sessions, acquired ranges, and acknowledgements that are right and wrong.
+//! Compares Headwater with Kafka on ShareFetch and ShareAcknowledge: share sessions, acquired offset ranges, and valid and invalid
+//! acknowledgements.
 
 use headwater_base::Uuid;
 use headwater_protocol::ApiKey;

@@ -63,7 +63,7 @@ pub fn creatable(name: &str, partitions: i32, configs: &[(&str, &str)]) -> Creat
     }
 }
 
-/// A batch of one record for each value, a second apart, from `from_ms` on.
+/// Builds a batch with one record for each value. The timestamps start at `from_ms` and are one second apart.
 pub fn batch(from_ms: i64, values: &[&str]) -> Vec<u8> {
     batch_with(BatchOptions::default(), from_ms, values)
 }
@@ -100,7 +100,7 @@ pub fn produce(target: &Target, version: i16, topic: &str, acks: i16, parts: &[(
     body(&request, version)
 }
 
-/// Produce of one batch to partition 0, as version `version`.
+/// Builds a Produce request of version `version` with one batch for partition 0.
 pub fn produce_batch(target: &Target, version: i16, topic: &str, batch: Vec<u8>) -> Vec<u8> {
     produce(target, version, topic, -1, &[(0, Records::Bytes(batch))])
 }

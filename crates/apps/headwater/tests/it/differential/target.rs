@@ -44,7 +44,7 @@ pub struct Target {
     pub asked: BTreeSet<(i16, i16)>,
 }
 
-/// The bytes of a message.
+/// Encodes a protocol message in the given version.
 pub fn body(message: &impl Message, version: i16) -> Vec<u8> {
     let mut writer = Writer::new();
     message.encode_message(&mut writer, version).expect("the corpus fills in what the version has");
@@ -110,7 +110,7 @@ impl Target {
         self.send(name, key, version, &frame)
     }
 
-    /// A frame with its length and header.
+    /// Builds a request frame: the length prefix, the request header and `body`.
     pub fn frame(&mut self, key: ApiKey, version: i16, body: &[u8]) -> Vec<u8> {
         self.correlation_id += 1;
         let mut writer = Writer::new();

@@ -68,7 +68,8 @@ struct Producer {
 }
 
 impl Producer {
-    /// Brings a transactional id into a state. Its epoch is at least 1, so that an older epoch exists.
+    /// Sends the requests that put a transactional id into the given transaction state. The producer epoch is at least 1, so that tests
+    /// can also use an older epoch.
     fn prepare(target: &mut Target, name: &str, state: State) -> Producer {
         let mut producer = Producer { transactional_id: name.to_owned(), id: ANOTHER, epoch: 1 };
         if state == State::Unknown {
@@ -214,7 +215,7 @@ fn ask_all<M: Message>(target: &mut Target, what: &str, key: ApiKey, message: im
     }
 }
 
-/// The errors that differ between versions 5 and 6 of TxnOffsetCommit.
+/// Tests the TxnOffsetCommit errors that differ between versions 5 and 6.
 fn offsets_of_members(target: &mut Target) {
     const GROUP: &str = "transactional consumers";
     consumer_groups::beat(target, "a consumer joins", &consumer_groups::joining(GROUP, "c", &["plain"]));

@@ -48,7 +48,8 @@ fn remove_files(folder: &Path) {
     }
 }
 
-/// Removes or replaces the open files of `b`. No later write may be acknowledged, because it would be lost when the process exits.
+/// Calls `take_away` to remove or replace the open files in one of a node's two log directories. Asserts that no later write to that
+/// directory is acknowledged, because it would be lost when the process exits.
 fn nothing_is_acknowledged_after(take_away: impl FnOnce(&Path)) {
     let it = TwoDirectories::start();
     let [in_a, in_b] = it.partitions;

@@ -49,7 +49,7 @@ fn d4_a_failed_sync_is_never_repeated_and_takes_its_directory_offline() {
         assert_eq!(produce(&mut client, in_a, value), 0);
     }
     let file = format!("/b/t-{in_b}/");
-    // Inject a single fsync failure, because after one failure the kernel reports the data as written.
+    // Fail only one fsync, as a real kernel does: after the first failure, it treats the data as written and later fsyncs succeed.
     it.shim.fail(&[("sync", EIO, 1, &file)]);
     assert_eq!(produce(&mut client, in_b, "third"), STORAGE_ERROR, "not acknowledged");
     b_is_offline(&it, "a sync failed");
@@ -156,7 +156,7 @@ fn e5_running_out_of_file_descriptors_is_not_a_disk_failure() {
     assert!(!log_of(&it.folder).contains("goes offline"));
 }
 
-/// Clients may have used all file descriptors. A sync that could not be attempted is not a disk failure.
+/// If client connections have used up all file descriptors, a sync must be retried later instead of being treated as a disk failure.
 #[test]
 fn e5_a_sync_that_finds_no_descriptor_is_made_later() {
     let it = TwoDirectories::start();
@@ -177,7 +177,7 @@ fn d6_no_space_for_a_write_is_refused_and_recovers() {
     let in_b = it.partitions[1];
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
-    // Simulate other programs filling the disk, including the reserve.
+    // Simulate other programs filling the disk completely, including the space that the broker keeps free.
     it.shim.fail(&[("write", ENOSPC, 0, "/b/t-")]);
     for _ in 0..5 {
         assert_eq!(produce(&mut client, in_b, "refused"), STORAGE_ERROR);

@@ -29,7 +29,8 @@ struct TwoDirectories {
 }
 
 impl TwoDirectories {
-    /// Returns when no background task writes to the directories any more, so only the test's requests meet an injected fault.
+    /// Starts a node with two log directories. Returns once background tasks have stopped writing to them, so that only the test's own
+    /// requests hit an injected fault.
     fn start() -> TwoDirectories {
         Self::start_with(start)
     }

@@ -42,7 +42,7 @@ impl Shim {
         }
     }
 
-    /// Makes the command preload the library.
+    /// Configures `command` to load the fault-injection library through `LD_PRELOAD`.
     pub fn load(&self, command: &mut Command) {
         command
             .env("LD_PRELOAD", &self.library)
@@ -50,7 +50,8 @@ impl Shim {
             .env("SHIM_RECORD", &self.record);
     }
 
-    /// Replaces the fault rules: operation, errno, count (0: always), substring of the path.
+    /// Replaces the rules for injecting I/O errors. Each rule has the operation to fail, the errno, how many times to fail (0 means
+    /// always), and a substring that the file path must contain.
     pub fn fail(&self, rules: &[(&str, i32, u32, &str)]) {
         let lines: String = rules
             .iter()

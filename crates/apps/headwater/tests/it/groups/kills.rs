@@ -57,7 +57,8 @@ fn t3_killed_in_the_middle_of_commits() {
     }
 }
 
-/// A generation survives a kill only if a member has received its assignment. The members then rejoin.
+/// Kills the node during a rebalance. A group generation survives only if a member has received its assignment. After the restart, the
+/// members rejoin.
 #[test]
 fn t3_killed_in_the_middle_of_a_rebalance() {
     let folder = TestDir::new();
@@ -140,7 +141,7 @@ fn copy(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-r").arg(from).arg(to).status().unwrap().success());
 }
 
-/// The offsets logs are restored to their state before the topic's deletion, which simulates a kill right after it.
+/// Simulates a kill right after a topic's deletion, by restoring the `__consumer_offsets` logs to their state before the deletion.
 #[test]
 fn t3_killed_before_the_offsets_of_a_deleted_topic_are_forgotten() {
     let folder = TestDir::new();

@@ -6,8 +6,8 @@ use std::path::Path;
 use super::http;
 use crate::node::{Node, TestDir};
 
-/// The name prefixes of the services' metrics, which have their own endpoint. `conformance/scenarios/packages` evaluates the queries on
-/// both endpoints.
+/// The name prefixes of the services' metrics, which are served by a different endpoint than the broker's. The scenario
+/// `conformance/scenarios/packages` tests the monitoring queries against both endpoints.
 const OF_SERVICES: [&str; 4] =
     ["headwater_services_", "headwater_connect_", "headwater_sql_", "headwater_registry_"];
 

@@ -1,4 +1,4 @@
-//! The services survive the loss of the node on which their work was created.
+//! Failover tests: work such as connectors and queries must continue after the loss of the node on which it was created.
 
 use std::fs;
 

@@ -26,7 +26,7 @@ const PASSWORD: &str = "s3cret";
 /// Secured test nodes with all services. The nodes stop on drop.
 struct Platform {
     home: Home,
-    /// The first node's data directory. The next two fields are the addresses of its broker and its services.
+    /// The first node's data directory.
     data: PathBuf,
     broker: String,
     services: String,
@@ -55,7 +55,7 @@ impl Platform {
         self.services = address_in(banner.split_once("  console ").unwrap().1);
     }
 
-    /// Whether a command succeeds, and both of its output streams.
+    /// Runs a `headwater` command, and returns whether it succeeded and what it wrote to standard output and standard error.
     fn run(&self, line: &str, input: &[u8]) -> (bool, String) {
         let mut command = self.home.headwater(line);
         if line.starts_with("kafka-") {
@@ -81,7 +81,8 @@ impl Platform {
         self.ok_with(line, "")
     }
 
-    /// Creates a user with ACLs, given as options of `kafka-acls`. The file `USER` gets the properties of its clients.
+    /// Creates a SCRAM user with ACLs, given as options of `kafka-acls`. Writes the user's client properties to a file named after the
+    /// user.
     fn add_user(&self, user: &str, acls: &[&str]) {
         self.ok(&format!(
             "kafka-configs --alter --user {user} --add-config SCRAM-SHA-256=[password={PASSWORD}]"

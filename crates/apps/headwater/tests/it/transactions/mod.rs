@@ -26,7 +26,7 @@ fn started(folder: &TestDir, overrides: &[&str]) -> (Node, Client) {
     (node, client)
 }
 
-/// The group's offset, or UNSTABLE_OFFSET_COMMIT while a transaction may change it.
+/// Fetches the group's committed offset. Fails with UNSTABLE_OFFSET_COMMIT while a transactional offset commit is pending.
 fn try_offset(client: &mut Client) -> Result<Option<i64>, ErrorCode> {
     let topic = OffsetFetchRequestTopics {
         name: NAME.to_owned(),

@@ -210,7 +210,7 @@ impl Producer {
         }
     }
 
-    /// The version of EndTxn.
+    /// Returns the EndTxn version for this producer's transaction protocol.
     pub fn end_version(&self) -> i16 {
         if self.protocol == Protocol::First { 4 } else { 5 }
     }

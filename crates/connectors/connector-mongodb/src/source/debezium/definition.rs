@@ -81,19 +81,19 @@ choices! {
 settings! {
     pub struct SourceConfig {
         .group("Connection");
-        /// The first part of each topic's name, and the name of the offset.
+        /// The prefix of each topic name. It also identifies the connector's stored source offset.
         prefix: TopicPrefix = topic_part("topic.prefix").required();
         /// The connection string of a replica set or sharded cluster.
         uri: Named<Secret> = string(CONNECTION_STRING).required();
-        /// [REPLICA_SET/]HOST:PORT entries, which apply without a connection string.
+        /// The MongoDB servers, each as HOST:PORT or REPLICA_SET/HOST:PORT. Used only if no connection string is set.
         _hosts: Vec<String> = list(HOSTS).low();
         /// The user, unless the connection string has one.
         user: Option<String> = string("mongodb.user");
-        /// That user's password.
+        /// The password of the MongoDB user in mongodb.user.
         password: Named<Secret> = password("mongodb.password");
-        /// The database that defines that user.
+        /// The authentication database, in which the MongoDB user is defined.
         user_database: String = string("mongodb.authsource").default("admin");
-        /// Whether connections use TLS, unless the connection string says.
+        /// Whether connections use TLS. A TLS option in the connection string takes precedence.
         uses_tls: bool = boolean("mongodb.ssl.enabled").default(false);
         stores: StoresConfig = StoresConfig::declaration(".password").prefixed("mongodb.ssl.");
         /// How long a connection attempt may take.
@@ -112,40 +112,42 @@ settings! {
         included_collections: Named<String> = list("collection.include.list").high();
         /// The collections not to capture.
         excluded_collections: Named<String> = list("collection.exclude.list");
-        /// Whether those lists have regular expressions or names.
+        /// Whether the include and exclude lists of databases and collections contain regular expressions or literal names.
         match_mode: MatchMode = string("filters.match.mode").default("regex").low();
-        /// The fields to remove, as DATABASE.COLLECTION.PATH. The first two may have a *.
+        /// The fields to remove from change events, as DATABASE.COLLECTION.PATH. DATABASE and COLLECTION may contain the wildcard *.
         excluded_fields: Named<Vec<String>> = list("field.exclude.list");
         /// The fields to rename, as DATABASE.COLLECTION.PATH:NAME.
         renamed_fields: Named<Vec<String>> = list("field.renames");
-        /// When existing documents are read.
+        /// Determines when the connector takes a snapshot of the existing documents.
         snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial");
         /// The captured collections that a snapshot reads.
         snapshot_collections: Patterns = list("snapshot.include.collection.list").low();
         /// The collections whose snapshot has a filter.
         filtered_collections: Named<Vec<String>> = list("snapshot.collection.filter.overrides").low();
-        /// The filter for one DATABASE.COLLECTION.
+        /// Query filters that select the documents to include in a snapshot. The setting name ends with the DATABASE.COLLECTION that the
+        /// filter applies to.
         snapshot_filters: Properties = string("snapshot.collection.filter.overrides.*").low();
         .group("Change stream");
-        /// Whether events have the whole document after and before a change.
+        /// Whether update events include the full document after the change, and whether events include the document before the change.
         capture_mode: CaptureMode = string("capture.mode").default("change_streams_update_full");
-        /// The source of an update's document. A lookup can return a later state.
+        /// How the full document for an update event is obtained: by a lookup, which can return a later state of the document, or from
+        /// the change's post-image.
         update_source: UpdateSource = string("capture.mode.full.update.type").default("lookup");
-        /// What the change stream watches.
+        /// Whether the change stream watches the whole deployment, one database or one collection.
         scope: CaptureScope = string("capture.scope").default("deployment");
-        /// The DATABASE or DATABASE.COLLECTION of that scope.
+        /// The database or collection to watch, as DATABASE or DATABASE.COLLECTION, depending on capture.scope.
         target: Named<Option<String>> = string("capture.target");
-        /// Without a snapshot and an offset, the BSON timestamp to start at, as a number.
+        /// The BSON timestamp, as a number, at which the change stream starts if there is no stored offset and no snapshot is taken.
         start_time: i64 = long("capture.start.op.time").default(-1).low();
-        /// The operations that give no event.
+        /// The operation types for which no change events are emitted.
         skipped_operations: SkippedOperations = list("skipped.operations").default("t").low();
         /// More stages for the change stream, as a JSON array.
         pipeline: Named<String> = string("cursor.pipeline").low();
-        /// Where those stages are, relative to the connector's filter.
+        /// Whether the aggregation stages in cursor.pipeline run after, before or instead of the connector's own change stream filter.
         pipeline_order: PipelineOrder = string("cursor.pipeline.order").default("internal_first").low();
-        /// What happens to an event over 16 MiB. By default it is split if the server can.
+        /// How a change event larger than 16 MiB is handled. By default, it is split into fragments if the MongoDB server supports that.
         oversize: Option<Oversize> = string("cursor.oversize.handling.mode").low();
-        /// The largest document that skip keeps, in bytes.
+        /// The size in bytes above which a document is skipped, if oversized documents are configured to be skipped.
         max_document_bytes: Named<i32> = int("cursor.oversize.skip.threshold").default(0).at_least(0).low();
         .group("Events");
         /// Whether a tombstone follows each delete event.
@@ -154,9 +156,9 @@ settings! {
         schema_names: Adjustment = string("schema.name.adjustment.mode").default("none");
         /// Whether events have the __debezium.context headers.
         has_context_headers: bool = boolean("extended.headers.enabled").default(true).low();
-        /// What separates the parts of a topic name.
+        /// The delimiter between the parts of a topic name.
         topic_delimiter: String = topic_part("topic.delimiter").default(".").low();
-        /// The time between heartbeat records. Offsets advance without them.
+        /// The interval between heartbeat records, in milliseconds. The connector's source offsets advance even without heartbeats.
         heartbeat_interval: Duration = int("heartbeat.interval.ms").default(0).at_least(0).low();
         /// The first part of the heartbeat topic's name.
         heartbeat_prefix: String = topic_part("topic.heartbeat.prefix").default("__debezium-heartbeat").low();

@@ -60,7 +60,7 @@ static SOURCE: LazyLock<Schema> = LazyLock::new(|| {
         .build()
 });
 
-/// The parts of a change event, or of a snapshot's document.
+/// The fields read from a MongoDB change stream event, or from a document in a snapshot.
 #[derive(Default)]
 struct Event<'a> {
     kind: &'a str,

@@ -43,7 +43,7 @@ impl FieldRules {
     }
 }
 
-/// Removes or renames one field. Its path passes through arrays.
+/// A rule that removes or renames a document field. If the field's path includes an array, the rule applies to the array's elements.
 #[derive(Clone)]
 pub struct FieldRule {
     path: Vec<String>,
@@ -113,7 +113,7 @@ fn is_index(position: usize, part: &str) -> bool {
     position > 0 && part.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// The parts of a path without its array indexes.
+/// Returns the field names in a dotted document path, skipping array indexes.
 fn field_names(path: &str) -> impl Iterator<Item = &str> {
     path.split('.').enumerate().filter(|(at, part)| !is_index(*at, part)).map(|(_, part)| part)
 }

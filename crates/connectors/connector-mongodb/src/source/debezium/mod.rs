@@ -1,4 +1,4 @@
-//! Debezium's settings, events and offsets.
+//! The Debezium-compatible settings, change events and source offsets of the MongoDB source connector.
 
 mod definition;
 mod events;

@@ -1,5 +1,5 @@
-//! The Avro schemas of `output.schema.key` and `output.schema.value`, as Connect schemas. Field names may be paths, which Avro's own
-//! parsers refuse.
+//! Converts the Avro schemas in `output.schema.key` and `output.schema.value` to Connect schemas. Their field names may be dotted paths,
+//! which standard Avro parsers reject.
 
 use std::collections::BTreeMap;
 

@@ -60,30 +60,33 @@ settings! {
         database: Named<Option<String>> = string("database").high();
         /// The collection to watch. By default the whole database is watched.
         collection: Option<String> = string("collection").high();
-        /// Stages for the change events, as a JSON array.
+        /// The aggregation pipeline stages to apply to the change events, as a JSON array.
         pipeline: Named<String> = string("pipeline");
-        /// The collation of those stages, as JSON.
+        /// The MongoDB collation (string comparison rules) for the stages in the pipeline setting, as JSON.
         collation: Named<Option<String>> = string("collation").low();
-        /// The source of an update's document. A lookup can return a later state.
+        /// How the full document is obtained for an update event. If it is looked up in the collection, it can already include later
+        /// changes.
         full_document: FullDocument = string("change.stream.full.document").default("");
         /// Whether events have the document before the change.
         pre_image: PreImage = string("change.stream.full.document.before.change").default("");
-        /// Whether there are events for indexes and new collections.
+        /// Whether the change stream also reports index changes and the creation of collections.
         has_expanded_events: bool = boolean("change.stream.show.expanded.events").default(false).low();
-        /// The time between heartbeat records. Offsets advance without them.
+        /// The interval between heartbeat records, in milliseconds. The connector's source offsets advance even without heartbeats.
         heartbeat_interval: Duration = long("heartbeat.interval.ms").default(0).at_least(0).low();
-        /// Their topic.
+        /// The topic to which heartbeat records are written.
         heartbeat_topic: Arc<str> = string("heartbeat.topic.name").default("__mongodb_heartbeats").low();
-        /// The name of the offset. By default the hosts, database and collection.
+        /// The name under which the connector stores its source offset. By default it consists of the hosts, database and collection.
         partition_name: Option<String> = string("offset.partition.name").low();
         .group("Start");
         /// Where a connector without an offset starts. By default latest.
         startup_mode: StartupMode = string("startup.mode").default("");
-        /// Seconds since 1970, an ISO 8601 time or a $timestamp.
+        /// Where the change stream starts if startup.mode is timestamp: seconds since 1970, an ISO 8601 time or an Extended JSON
+        /// $timestamp.
         start_time: Named<Option<String>> = string("startup.mode.timestamp.start.at.operation.time").low();
-        /// Stages for the existing documents, as a JSON array.
+        /// The aggregation pipeline stages that are applied when existing documents are copied at startup, as a JSON array.
         copy_pipeline: Named<String> = string("startup.mode.copy.existing.pipeline").low();
-        /// A pattern that occurs in each DATABASE.COLLECTION to copy.
+        /// A regular expression that selects the collections whose existing documents are copied. It may match any part of
+        /// DATABASE.COLLECTION.
         copied_namespaces: Named<String> = string("startup.mode.copy.existing.namespace.regex").low();
         /// The former name of startup.mode=copy_existing.
         former_copy_existing: bool = boolean("copy.existing").default(false).low();
@@ -96,33 +99,34 @@ settings! {
         topic_prefix: String = string("topic.prefix");
         /// The last part of each topic's name.
         topic_suffix: String = string("topic.suffix").low();
-        /// What separates the parts.
+        /// The separator between the parts of a topic name, such as the database and collection names.
         topic_separator: String = string("topic.separator").default(".").low();
-        /// A JSON object from databases, collections, /patterns or * to topics.
+        /// A JSON object that maps MongoDB namespaces to topic names. Each key is a database, a collection, a regular expression prefixed
+        /// with /, or *.
         topic_map: Named<Option<String>> = string("topic.namespace.map").low();
         /// Whether the value is the document instead of the change event.
         has_only_documents: bool = boolean("publish.full.document.only").default(false);
-        /// Whether a delete then gives a tombstone.
+        /// Whether a deleted document produces a tombstone when publish.full.document.only is enabled.
         has_tombstones: bool = boolean("publish.full.document.only.tombstone.on.delete").default(false);
         /// Whether the key is the document's key instead of the resume token.
         uses_document_key: bool = boolean("change.stream.document.key.as.key").default(true).low();
-        /// JSON text, BSON bytes, or a struct.
+        /// The format of the record key: JSON text, BSON bytes, or a struct.
         key_format: OutputFormat = string("output.format.key").default("json");
-        /// JSON text, BSON bytes, or a struct.
+        /// The format of the record value: JSON text, BSON bytes, or a struct.
         value_format: OutputFormat = string("output.format.value").default("json");
         /// How BSON types are written as JSON.
         json_formatter: JsonFormatter = string("output.json.formatter").default(JsonFormatter::Default);
-        /// The Avro schema of a key that is a struct.
+        /// The Avro schema of the record key, if keys are output as structs.
         key_schema: Named<Option<String>> = string("output.schema.key").low();
         /// The Avro schema of a value that is a struct.
         value_schema: Named<Option<String>> = string("output.schema.value").low();
-        /// Whether each value gets the schema of its own fields instead.
+        /// Whether the schema of each record value is inferred from its fields, instead of using the configured value schema.
         infers_value_schema: bool = boolean("output.schema.infer.value").default(false);
-        /// Replaces errors.tolerance for documents that do not fit the schema.
+        /// Overrides errors.tolerance for MongoDB documents that do not match the output schema.
         mongo_tolerance: Option<ErrorTolerance> = string("mongo.errors.tolerance")
             .one_of(&["none", "all"])
             .low();
-        /// The topic for such documents. It replaces errors.deadletterqueue.topic.name.
+        /// The dead-letter topic for documents that do not match the output schema. It overrides errors.deadletterqueue.topic.name.
         mongo_dead_letter_topic: Option<Arc<str>> = string("mongo.errors.deadletterqueue.topic.name").low();
         tolerance: ErrorTolerance = ErrorTolerance::declaration();
         dead_letter_topic: Option<Arc<str>> = external("errors.deadletterqueue.topic.name");

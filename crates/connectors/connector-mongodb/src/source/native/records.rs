@@ -38,7 +38,7 @@ enum Tolerance {
 pub struct Records {
     partition_name: String,
     topics: Topics,
-    /// The encoded `ns` of the last event, and its topic.
+    /// Caches the previous change event's namespace (its `ns` document) together with the topic that it maps to.
     last_topic: Option<(RawDocumentBuf, Arc<str>)>,
     heartbeat_topic: Arc<str>,
     key: Output,

@@ -1,4 +1,5 @@
-//! The topic of a namespace, by `topic.namespace.map`, `topic.prefix` and `topic.suffix`.
+//! Maps a MongoDB namespace (database and collection) to a topic name, according to `topic.namespace.map`, `topic.prefix` and
+//! `topic.suffix`.
 
 use std::collections::BTreeMap;
 

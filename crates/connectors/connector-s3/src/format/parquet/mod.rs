@@ -1,4 +1,5 @@
-//! Parquet. The fields of a struct value are the file's columns. Any other value, a key and the headers are one column.
+//! The Parquet file format. Each field of a struct value becomes a column. A non-struct value, a key or the headers are stored as a
+//! single column.
 
 mod read;
 mod schema;

@@ -1,4 +1,4 @@
-//! Splits values into columns with definition and repetition levels. A file has one row group.
+//! Writes Parquet files: splits Connect values into columns with definition and repetition levels. Each file has one row group.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ const WRITE_BATCH_LEVELS: usize = 4096;
 struct Column {
     definition_levels: Vec<i16>,
     repetition_levels: Vec<i16>,
-    /// The values that are not null, in little-endian; a byte array follows its length.
+    /// The column's encoded non-null values. Numbers are little-endian, and each byte array is prefixed with its length.
     data: Vec<u8>,
     /// The column's definition/repetition level count and data size in bytes before the last row was added.
     before_last_row: (usize, usize),
@@ -31,7 +31,7 @@ struct Column {
 /// The Parquet definition and repetition levels of a value, which locate it in a nested row.
 #[derive(Clone, Copy, Default)]
 struct Levels {
-    /// How many optional and repeated ancestors are present.
+    /// The Parquet definition level: how many of the value's optional and repeated ancestors are present.
     definition: i16,
     /// The depth of the list that this value continues; 0 at the start of a row.
     repetition: i16,
@@ -229,7 +229,8 @@ impl Column {
         Ok(())
     }
 
-    /// Writes a column in batches, because a decoded byte array takes more memory than a short value.
+    /// Writes a buffered Parquet column in batches to limit memory use, because short byte array values take more memory when decoded
+    /// than in the buffer.
     fn write<T: DataType>(
         self,
         writer: &mut ColumnWriterImpl<'_, T>,

@@ -1,4 +1,4 @@
-//! Debezium's rules for the names of schemas and fields.
+//! Adjusts schema and field names so that they are valid in Avro, by Debezium's rules.
 
 use std::fmt::Write as _;
 

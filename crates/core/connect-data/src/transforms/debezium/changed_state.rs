@@ -1,4 +1,4 @@
-//! `ExtractChangedRecordState`: adds headers with the fields that an update has changed, and with the others.
+//! The `ExtractChangedRecordState` transform: adds headers that list the changed and the unchanged fields of an update event.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ settings! {
     struct ExtractChangedRecordStateConfig {
         /// The header that lists the changed fields.
         changed: Option<String> = string("header.changed.name");
-        /// The header that lists the other fields.
+        /// The name of the header that lists the fields that an update did not change.
         unchanged: Option<String> = string("header.unchanged.name");
     }
 }

@@ -25,7 +25,7 @@ pub(in crate::transforms) struct EventRouter {
     tombstone_on_empty_payload: bool,
     json_payload: Option<JsonPayload>,
     router: RegexRouter,
-    /// Recent value schemas. An equal one is reused, because converters cache by identity.
+    /// A cache of recently built value schemas. An equal schema is reused, because converters key their caches by the schema instance.
     schemas: Vec<Schema>,
 }
 
@@ -99,40 +99,41 @@ choices! {
 
 settings! {
     struct EventRouterConfig {
-        /// The column for the header id.
+        /// The outbox column with the event's id, which is written to the record header named id.
         id_field: String = string("table.field.event.id").default("id");
-        /// The column for the key.
+        /// The outbox table column whose value becomes the record key.
         key_field: String = string("table.field.event.key").default("aggregateid");
-        /// The column for the value.
+        /// The outbox table column that contains the event payload, which becomes the record's value.
         payload_field: String = string("table.field.event.payload").default("payload");
-        /// The column for the timestamp.
+        /// The outbox table column whose value becomes the record's timestamp.
         timestamp_field: Option<String> = string("table.field.event.timestamp");
         /// The column for the version of the value's schema.
         version_field: Option<String> = string("table.field.event.schema.version").low();
-        /// Other columns, such as type:header:eventType,tenant:envelope.
+        /// Additional outbox columns to copy into each record, and where to put each, such as type:header:eventType,tenant:envelope.
         additional_fields: AdditionalFields = list("table.fields.additional.placement");
-        /// What happens if the table lacks such a column.
+        /// What happens if the outbox table lacks a column that is listed in table.fields.additional.placement.
         on_missing_field: OnMissingField = string("table.field.additional.missing").default("error").low();
-        /// If false, a missing column is ignored.
+        /// Whether it is an error if the outbox table lacks a column that is configured as an additional field. If false, the missing
+        /// column is ignored.
         fails_on_missing_field: bool = boolean("table.fields.additional.error.on.missing").default(true).low();
-        /// An update of the table is skipped, or with fatal is an error.
+        /// How to handle an UPDATE of the outbox table. With fatal it is an error; otherwise the event is skipped.
         on_update: OnUpdate = string("table.op.invalid.behavior").default("warn").low();
         /// Whether a JSON object in the payload becomes a struct.
         expands_json: bool = boolean("table.expand.json.payload").default(false);
-        /// What a null in that object becomes.
+        /// How null values are handled when a JSON payload is expanded into a struct.
         on_null: OnNull = string("table.json.payload.null.behavior").default("ignore").low();
-        /// What an empty array becomes.
+        /// Whether an empty array in an expanded JSON payload is omitted, or kept as an array of optional strings.
         on_empty_array: OnEmptyArray = string("table.json.payload.empty.array.behavior")
             .default("ignore")
             .low();
         /// The column that selects the topic.
         route_field: String = string("route.by.field").default("aggregatetype");
-        /// A regular expression for its value.
+        /// A regular expression that is matched against the value of the route.by.field column, to derive the topic name.
         topic_regex: String = string("route.topic.regex")
             .default("(?<routedByValue>.*)")
             .validator(Validator::BacktrackingRegex)
             .low();
-        /// The topic, with the groups of that expression.
+        /// The name of the destination topic. It can refer to the capture groups of route.topic.regex.
         topic_replacement: String = string("route.topic.replacement").default("outbox.event.${routedByValue}");
         /// Whether an empty payload becomes a tombstone.
         tombstone_on_empty_payload: bool = boolean("route.tombstone.on.empty.payload").default(false).low();
@@ -215,7 +216,8 @@ impl EventRouter {
         }
     }
 
-    /// The struct around the payload, if any column is placed in the envelope.
+    /// Starts the schema of the envelope struct that wraps an outbox event's payload. Returns `None` if no additional column is
+    /// configured with the placement `envelope`.
     fn envelope_builder(&self, row: &Struct, route: &str) -> Result<Option<SchemaBuilder>> {
         if self.additional_fields.iter().all(|additional| additional.placement != Placement::Envelope) {
             return Ok(None);

@@ -29,14 +29,15 @@ pub(in crate::transforms) struct ExtractNewRecordState {
 #[derive(Clone, Copy, PartialEq)]
 enum Deletes {
     Drop,
-    /// A null value that keeps the row's schema.
+    /// A delete event becomes a record with a null value that keeps the row's schema.
     Null,
     Tombstone,
-    /// The old row, with `__deleted`.
+    /// A delete event becomes a record with the row's last values and a `__deleted` field.
     Rewrite,
 }
 
-/// A field of the envelope, or of its `source` or `transaction`, and the name that it gets.
+/// Selects a field of the change event's envelope, or of its nested `source` or `transaction` struct, and gives its name in the output
+/// record.
 struct Reference {
     parent: Option<String>,
     field: String,
@@ -83,28 +84,31 @@ choices! {
 
 settings! {
     struct ExtractNewRecordStateConfig {
-        /// What delete events and tombstones become.
+        /// How delete events and tombstones are handled.
         mode: Named<DeleteMode> = string(MODE).default("tombstone");
         /// The column whose value is the new topic.
         route_by_field: Option<String> = string("route.by.field").default("").low();
-        /// Metadata to add as fields, such as op,source.lsn,table:origin.
+        /// The change event metadata to add to the record value as fields, such as op,source.lsn,table:origin. A name after a colon
+        /// renames the field.
         added_fields: Vec<String> = list("add.fields").default("").low();
-        /// The prefix of those fields.
+        /// The prefix for the names of the fields that add.fields adds.
         field_prefix: String = string("add.fields.prefix").default("__").low();
         /// Metadata to add as headers.
         added_headers: Vec<String> = list("add.headers").default("").low();
-        /// The prefix of those headers.
+        /// The name prefix for the headers that add.headers adds.
         header_prefix: String = string("add.headers.prefix").default("__").low();
-        /// A header that lists fields to remove.
+        /// The name of a record header that lists the fields to remove from that record.
         drop_header: Option<String> = string("drop.fields.header.name").low();
-        /// Whether they are also removed from the key.
+        /// Whether the fields that are dropped from the record's value are also dropped from its key.
         drops_from_key: bool = boolean("drop.fields.from.key").default(false).low();
-        /// Whether only optional fields are removed.
+        /// Whether the transform may drop only optional fields, which keeps the schema compatible.
         drops_only_optional: bool = boolean("drop.fields.keep.schema.compatible").default(true).low();
         defaults: Defaults = Defaults::setting();
-        /// A setting of Debezium before 3.2. It applies only if delete.tombstone.handling.mode is not set.
+        /// Whether tombstones are dropped. This legacy setting from Debezium versions before 3.2 applies only if
+        /// delete.tombstone.handling.mode is not set.
         drops_tombstones: Option<bool> = boolean("drop.tombstones").low();
-        /// A setting of Debezium before 3.2. It applies only if delete.tombstone.handling.mode is not set.
+        /// How delete events are handled. This legacy setting from Debezium before 3.2 applies only if delete.tombstone.handling.mode is
+        /// not set.
         old_mode: Option<OldDeleteMode> = string("delete.handling.mode").low();
     }
 }
@@ -176,7 +180,7 @@ impl Reference {
         Ok(Self { parent: parent.map(str::to_owned), field: field.to_owned(), name })
     }
 
-    /// A field that the parent lacks is looked for in the envelope itself.
+    /// Finds the referenced field in the schema of a Debezium envelope: first in its parent struct, and otherwise at the top level.
     fn locate(&self, envelope: &Schema) -> Option<LocatedField> {
         let parent = self.parent.as_ref().and_then(|parent| envelope.field_index(parent));
         let parent = parent.filter(|parent| envelope.fields()[*parent].schema.field(&self.field).is_some());

@@ -21,7 +21,7 @@ struct Insertion {
     header: Arc<str>,
     /// The target field, with dots between the names of nested structs.
     path: Arc<str>,
-    /// The header's schema, and the output schemas for it, keyed by the value's schema.
+    /// The header's schema, and a cache that maps each input value schema to the output schema with the header's field added.
     schemas: (Schema, SchemaCache<Schema>),
 }
 
@@ -29,9 +29,9 @@ settings! {
     struct HeaderToValueConfig {
         /// The headers to read.
         headers: Vec<Arc<str>> = list("headers").required().non_empty();
-        /// A new field for each header, such as origin or after.origin.
+        /// The names of the fields to add to the record value, one for each selected header, such as origin or after.origin.
         fields: Vec<Arc<str>> = list("fields").required().non_empty();
-        /// With move, the headers are removed.
+        /// Whether the headers are copied or moved into the record's value. With move, the original headers are removed.
         operation: Operation = string("operation").required();
     }
 }
@@ -96,7 +96,8 @@ fn extend_schema(schema: &Schema, path: &str, new: &Schema, is_optional: bool) -
     struct_like(schema).optional_if(is_optional).fields(fields).try_build()
 }
 
-/// Inserts `new` at `path`. `schema` is from [`extend_schema`]. A nested struct that is null stays null.
+/// Inserts the value `new` into a struct at the dotted field `path`. `schema` is the struct's new schema, from [`extend_schema`]. If a
+/// struct along the path is null, it stays null.
 fn extend_value(original: Struct, schema: &Schema, path: &str, new: Value) -> Struct {
     let mut values = original.into_values();
     if let Some((name, rest)) = path.split_once('.') {

@@ -55,7 +55,7 @@ impl JsonPayload {
         }
     }
 
-    /// The fields of all objects, in the order of their first appearance.
+    /// Infers a struct schema from JSON objects. It has the fields of all the objects, in order of first appearance.
     fn infer_struct(self, name: &str, objects: &[&Value]) -> Result<Schema, MixedTypes> {
         let mut order: Vec<&str> = Vec::new();
         let mut members: BTreeMap<&str, Vec<&Value>> = BTreeMap::new();

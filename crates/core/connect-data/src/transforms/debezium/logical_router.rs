@@ -14,7 +14,7 @@ use crate::{
 };
 
 const PURPOSE: &str = "Updating schema";
-/// A full cache of routes is emptied.
+/// The maximum number of cached topic routes. The cache is cleared when it is full.
 const MAX_ROUTES: usize = 4096;
 
 pub(in crate::transforms) type ByLogicalTableRouter = LogicalRouter<true>;
@@ -32,7 +32,7 @@ pub(in crate::transforms) struct LogicalRouter<const BY_TABLE: bool> {
 
 struct Route {
     topic: Arc<str>,
-    /// The value of the key's new field.
+    /// The value that is added to each record's key to identify the topic that it was rerouted from.
     identifier: Value,
     keys: SchemaCache<Schema>,
     envelopes: SchemaCache<Schema>,
@@ -40,19 +40,20 @@ struct Route {
 
 settings! {
     struct LogicalRouterConfig(by_table: bool) {
-        /// A regular expression for the whole topic name.
+        /// A regular expression that selects the topics to reroute. It must match the whole topic name.
         topic_regex: Named<String> = string("topic.regex").required().validator(Validator::BacktrackingRegex);
-        /// The new name, in which $1 is the first group.
+        /// The new topic name, in which $1 is the first capture group of topic.regex.
         topic_replacement: Named<Option<String>> = string("topic.replacement").required();
         /// Whether the key gets a field that names the original topic.
         has_key_field: bool = boolean("key.enforce.uniqueness").default(true);
-        /// The name of that field.
+        /// The name of the key field that identifies the original topic. The field is added if key.enforce.uniqueness is true.
         key_field: Arc<str> = string("key.field.name")
             .default(if by_table { "__dbz__physicalTableIdentifier" } else { "__dbz__sourceIdentifier" })
             .low();
-        /// A regular expression for the original topic.
+        /// A regular expression that is matched against the original topic name to compute the value of the field that is added to the
+        /// record key.
         key_regex: Named<String> = string("key.field.regex").low().validator(Validator::BacktrackingRegex);
-        /// The field's value if that expression matches.
+        /// The value of the added key field if the original topic name matches key.field.regex.
         key_replacement: Named<Option<String>> = string("key.field.replacement").low();
         /// How schema names are made valid for Avro.
         names: Adjustment = string("schema.name.adjustment.mode").default("none").low();

@@ -1,4 +1,5 @@
-//! `TimezoneConverter`: gives zoned values another offset, and reads local timestamps as times in that zone.
+//! The `TimezoneConverter` transform: converts zoned values to a configured time zone, and interprets timestamps without a zone as times
+//! in that zone.
 
 use std::collections::BTreeMap;
 
@@ -25,18 +26,21 @@ enum Subject {
 
 pub(in crate::transforms) struct TimezoneConverter {
     zone: TimeZone,
-    /// Indexed by [`Subject`]: the fields that the rules list for each name. No fields means all.
+    /// The field names that the include or exclude list gives for each topic or table; an empty list means all fields. There is one map
+    /// per [`Subject`].
     rules: [BTreeMap<String, Vec<String>>; 3],
     is_include_list: bool,
 }
 
 settings! {
     struct TimezoneConverterConfig {
-        /// A zone such as Europe/Paris, or an offset such as +02:00.
+        /// The time zone to convert to: a name such as Europe/Paris, or a UTC offset such as +02:00.
         zone: String = string("converted.timezone").required();
-        /// What to convert, as source:TABLE[:FIELD], topic:TOPIC[:FIELD] or NAME:FIELD.
+        /// The topics, tables or fields whose timestamps are converted to the target time zone, each as source:TABLE[:FIELD],
+        /// topic:TOPIC[:FIELD] or NAME:FIELD.
         included: Vec<String> = list("include.list");
-        /// What not to convert, in the same form.
+        /// The tables, topics or fields whose time zones are not converted, each as source:TABLE[:FIELD], topic:TOPIC[:FIELD] or
+        /// NAME:FIELD.
         excluded: Vec<String> = list("exclude.list");
     }
 }
@@ -155,7 +159,8 @@ impl TimezoneConverter {
         })
     }
 
-    /// As in Java, a time within a transition has the earlier offset.
+    /// Returns the UTC offset of a local time. As in Java, a time that a daylight saving transition skips or repeats gets the offset from
+    /// before the transition.
     fn offset_of_local(&self, time: DateTime) -> Offset {
         match self.zone.to_ambiguous_timestamp(time).offset() {
             AmbiguousOffset::Unambiguous { offset } => offset,

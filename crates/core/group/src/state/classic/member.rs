@@ -116,8 +116,8 @@ impl Member {
         self.protocols.iter().map(|protocol| protocol.name.as_str()).find(|name| is_candidate(name))
     }
 
-    /// A member must send heartbeats after its first JoinGroup response, unless it has a pending JoinGroup or SyncGroup request
-    /// (`hasSatisfiedHeartbeat`).
+    /// Whether the member must currently send heartbeats: it has received its first JoinGroup response, and has no pending JoinGroup or
+    /// SyncGroup request (`hasSatisfiedHeartbeat`).
     pub(crate) fn requires_heartbeats(&self) -> bool {
         if self.is_new {
             // A new member cannot send heartbeats until it receives its first JoinGroup response.

@@ -59,7 +59,7 @@ pub struct ConsumerGroup {
     pub id: Arc<str>,
     /// The group epoch, incremented by every change that requires a new target assignment.
     pub epoch: i32,
-    /// A hash over the subscribed topics as they were in this epoch.
+    /// A hash of the subscribed topics' metadata as of the current group epoch.
     pub metadata_hash: i64,
     /// The group epoch for which the target assignment was computed.
     pub assignment_epoch: i32,

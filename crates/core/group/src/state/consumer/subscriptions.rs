@@ -66,12 +66,12 @@ impl Subscriptions {
         }
     }
 
-    /// Counts the topics that a regular expression matches.
+    /// Increments the regex subscription count of each topic that a subscribed regular expression matches.
     pub(crate) fn matches<'a>(&mut self, topics: impl IntoIterator<Item = &'a String>) {
         topics.into_iter().for_each(|topic| self.change(topic, |count| count.by_regex += 1));
     }
 
-    /// Stops counting the topics that a regular expression matched.
+    /// Decrements the regex subscription count of each of `topics`, when a regular expression's matches are removed.
     pub(crate) fn matches_no_more<'a>(&mut self, topics: impl IntoIterator<Item = &'a String>) {
         for topic in topics {
             self.change(topic, |count| count.by_regex = count.by_regex.saturating_sub(1));

@@ -58,7 +58,7 @@ impl StateTopics {
         self.deleting.remove(&topic);
     }
 
-    /// Takes partitions out of `initializing`, and returns those that were in it.
+    /// Removes `partitions` from the set of partitions whose share state is being initialized, and returns those that were in the set.
     pub(crate) fn take_initializing(&mut self, topic: Uuid, partitions: &[i32]) -> Option<StateTopic> {
         let known = self.initializing.get_mut(&topic)?;
         let partitions = partitions.iter().copied().filter(|index| known.partitions.remove(index)).collect();

@@ -153,8 +153,8 @@ impl StreamsGroup {
         self.targets.get(member).cloned().unwrap_or_default()
     }
 
-    /// Whether a member of `process` must wait for a task to be revoked: another member has it as active and it is wanted as active, or a
-    /// member of the same process has it in any role.
+    /// Whether a task must be revoked from its current owner before a member of `process` can take it. That is so if both members would
+    /// run it as an active task, or if both are in the same process.
     pub(crate) fn is_unreleased(&self, (role, task): &(Role, TaskId), process: &str) -> bool {
         self.owners.get(task).into_iter().flatten().any(|(owned_as, owner)| {
             (*role == Role::Active && *owned_as == Role::Active)

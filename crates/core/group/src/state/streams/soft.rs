@@ -21,7 +21,7 @@ pub(crate) struct SoftState {
     pub(crate) offsets: BTreeMap<Arc<str>, ReportedOffsets>,
 }
 
-/// The task offsets of a member.
+/// The changelog offsets and end offsets that a streams group member has reported for its tasks.
 #[derive(Clone, Debug, Default)]
 pub struct ReportedOffsets {
     /// The changelog offsets of the task state that the member's process has on disk.

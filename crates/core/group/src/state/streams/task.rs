@@ -44,7 +44,7 @@ pub(crate) fn expand(
         .map(move |&partition| (role, TaskId { subtopology: Arc::clone(&subtopology), partition }))
 }
 
-/// The sorted `tasks` of one role as a list with one entry per subtopology.
+/// Groups the tasks that have `role`, such as active or standby, into one entry per subtopology. `tasks` must be sorted.
 pub(crate) fn by_subtopology<'a, Entry>(
     tasks: impl IntoIterator<Item = &'a (Role, TaskId)>,
     role: Role,

@@ -1,4 +1,4 @@
-//! Streams groups: an application whose members follow the protocol, driven by scenarios and by seeds.
+//! Tests of streams groups, using simulated members that follow the protocol in both scripted and seeded random scenarios.
 
 mod assignor;
 mod membership;
@@ -99,7 +99,7 @@ impl App {
         replies.pop().unwrap().into_answer()
     }
 
-    /// The member's next heartbeat. The first letter of its id is its process id.
+    /// Builds the member's next heartbeat request. The test uses the first letter of the member id as the process id.
     fn request(&self, member: &str) -> Request {
         let client = self.clients.get(member).cloned().unwrap_or_default();
         let joins = client.epoch == 0;

@@ -8,7 +8,7 @@ use super::App;
 
 const MEMBERS: [&str; 6] = ["a1", "a2", "b1", "b2", "c1", "d1"];
 
-/// Checks what the members believe that they own. A member whose session has expired is fenced, and does not count.
+/// Checks that the tasks that the members believe they own do not conflict. Members that were fenced after a session timeout are ignored.
 fn check_ownership(app: &mut App, seed: u64) {
     let (mut active, mut in_process) = (BTreeSet::new(), BTreeSet::new());
     let members: Vec<String> = app.describe().members.into_iter().map(|it| it.member_id).collect();

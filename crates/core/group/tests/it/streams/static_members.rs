@@ -1,4 +1,4 @@
-//! Static members, and the additions of version 1 of the heartbeat.
+//! Tests static membership in streams groups, and the features added in version 1 of StreamsGroupHeartbeat.
 
 use headwater_base::ErrorCode;
 use headwater_group::Caller;

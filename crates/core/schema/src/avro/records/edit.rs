@@ -5,8 +5,8 @@ use crate::error::Quoted;
 use crate::record::{Walked, stop};
 use crate::value::Value;
 
-/// Rejects an edit that implicitly changes a union's record branch. `old` and `new` are the record before and after the edit in Avro's
-/// JSON encoding; `written` is the user's edited JSON.
+/// Rejects an edit that would implicitly switch an Avro union from one record type to another. `old` and `new` are the value before and
+/// after the edit in Avro's JSON encoding; `written` is the JSON as the user edited it.
 pub fn check_branches(schema: &AvroSchema, id: NodeId, old: &Value, new: &Value, written: &Value) -> Walked {
     let check_member = |id, name: &str| match [old, new, written].map(|it| it.as_object()?.get(name)) {
         [Some(old), Some(new), Some(written)] => {

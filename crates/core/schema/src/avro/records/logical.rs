@@ -4,10 +4,10 @@ use crate::avro::{Node, Primitive, Shape};
 use crate::record::time::{self, SECOND};
 use crate::value::decimal::Decimal;
 
-/// Converting a decimal takes quadratic time, so one with more digits or bytes than this is treated as plain bytes.
+/// The maximum number of digits or bytes in a decimal. A longer one is treated as plain bytes, because conversion takes quadratic time.
 const MAX_DECIMAL_LENGTH: usize = 128;
 
-/// An Avro logical type. A `unit` is in nanoseconds.
+/// An Avro logical type. `unit` is the length of the type's time unit in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 pub enum Logical {
     Decimal { precision: usize, scale: usize },

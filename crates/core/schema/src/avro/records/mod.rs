@@ -30,12 +30,12 @@ impl AvroSchema {
         self.nodes[self.root].shape == Shape::Primitive(Primitive::Bytes)
     }
 
-    /// The branches of a union, or the type itself.
+    /// Returns the branches of an Avro union. Any other type is returned as its own single branch.
     fn alternatives<'a>(&'a self, id: &'a NodeId) -> &'a [NodeId] {
         if let Shape::Union(branches) = &self.nodes[*id].shape { branches } else { std::slice::from_ref(id) }
     }
 
-    /// How a CSV cell is read for a required field of this type.
+    /// Describes how to convert a CSV cell to a required field of the given Avro type.
     pub(crate) fn field_info(&self, type_id: NodeId) -> FieldInfo {
         let alternatives = self.alternatives(&type_id);
         let mut numeric = alternatives

@@ -62,8 +62,8 @@ impl Output for Discard {
 struct Json<'a> {
     writer: JsonWriter<'a>,
     style: AvroStyle,
-    /// The work budget for finding the union values that can be printed without their branch name. Once it is spent, every value that
-    /// might need the name gets it.
+    /// Limits the work spent checking whether a union value can be printed without its branch name. Once the budget is spent, every value
+    /// that might need the name is printed with it.
     naming_budget: Budget,
 }
 

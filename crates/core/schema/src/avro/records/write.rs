@@ -36,7 +36,7 @@ pub fn encode(
     encoder.value(schema.root, value)
 }
 
-/// Appends the default of a field, or else null.
+/// Encodes a field that is missing from the input, as its default value or, if it has none, as null.
 pub(super) fn encode_absent(schema: &AvroSchema, field: &Field, out: &mut Vec<u8>) -> Walked {
     let budget = &mut Budget::new(MAX_RECORD_STEPS);
     Encoder { schema, start: out.len(), out, style: AvroStyle::Standard, is_in_default: false, budget }
@@ -126,8 +126,9 @@ impl Encoder<'_> {
         Some(())
     }
 
-    /// Converts a JSON value to Avro bytes. For a decimal, the standard style reads a string as raw bytes. The plain style parses it as
-    /// digits, so that `n/a` does not become a number, unless it has a control character, which typed input never has.
+    /// Converts a JSON value to Avro bytes. For a decimal type, standard Avro JSON treats a string as raw bytes. Plain JSON parses the
+    /// string as a number instead, so that text such as `n/a` is rejected. A string with a control character is treated as raw bytes even
+    /// then, because a person would not have typed it.
     fn bytes(&self, node: &Node, value: &Value, size: Option<usize>) -> Option<Vec<u8>> {
         let is_plain = self.style == AvroStyle::Plain && !self.is_in_default;
         let as_bytes = |text: &str| {
@@ -198,7 +199,8 @@ impl Encoder<'_> {
         })
     }
 
-    /// The branches that a value might fit, in the order in which they are tried, each with the value for it.
+    /// Lists the Avro union branches that a value might match, in the order in which to try them. Each entry has the branch index and the
+    /// value to encode.
     fn attempts<'v>(&self, branches: &[NodeId], value: &'v Value) -> Vec<(usize, &'v Value)> {
         let node = |index: &usize| &self.schema.nodes[branches[*index]];
         let mut bare: Vec<usize> =
@@ -257,8 +259,8 @@ impl Encoder<'_> {
         Err(furthest.map_or_else(|| self.no_branch(branches, value), |(_, stop)| stop))
     }
 
-    /// Fails if `value`, whose `content` matches the union branch `index`, also matches a later branch and so needs an explicit branch
-    /// name.
+    /// Fails if a JSON value that matches the Avro union branch `index` also matches a later branch, and so needs an explicit branch
+    /// name. `content` is `value` without any wrapper object that names a branch.
     fn check_unambiguous(
         &mut self,
         branches: &[NodeId],
@@ -304,7 +306,7 @@ impl Encoder<'_> {
     }
 }
 
-/// Whether `name` is the full name of the type without its namespace, or without the beginning of it.
+/// Whether `name` is the Avro type's full name with leading namespace components omitted, such as `b.C` or `C` for `a.b.C`.
 fn has_short_name(node: &Node, name: &str) -> bool {
     node.branch_name().strip_suffix(name).is_some_and(|namespace| namespace.ends_with('.'))
 }

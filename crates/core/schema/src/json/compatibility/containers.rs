@@ -116,9 +116,9 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// The constraints on an undeclared property, from the first matching `patternProperties` entry. A pattern that cannot be compiled
-    /// may or may not match, so both cases must be compatible. As with Confluent, an object with patterns rejects a name that matches
-    /// none.
+    /// Returns the subschemas that may apply to a property that is not listed in `properties`, based on the first matching
+    /// `patternProperties` entry. A pattern that cannot be compiled may or may not match, so both cases are included. As in Confluent's
+    /// registry, an object that has patterns forbids a name that matches none of them.
     fn undeclared(&mut self, rules: &'a ObjectRules, name: &str) -> Result<Undeclared, Exhausted> {
         let mut schemas = Vec::new();
         for (text, id) in &rules.pattern_properties {

@@ -43,7 +43,7 @@ pub(crate) fn incompatibilities(
 /// The incompatibilities of a pair of subschemas; `None` if they are compatible.
 type Outcome = Option<ListId>;
 type Entries<'a> = Vec<Entry<'a>>;
-/// A pair of nodes, and whether it is inside an odd number of `not`.
+/// Identifies one comparison: the reader and writer subschemas, and whether they are nested in an odd number of `not` keywords.
 type Key = (Pair<NodeId>, bool);
 
 struct Comparison<'a> {
@@ -53,7 +53,8 @@ struct Comparison<'a> {
     is_negated: bool,
     lists: Vec<Entries<'a>>,
     compared: BTreeMap<Key, State>,
-    /// The pairs found compatible, in order. They may rest on the assumption that a pair in progress is compatible.
+    /// The pairs of subschemas found compatible so far, in order. With recursive schemas, these results may assume that a pair that is
+    /// still being compared is compatible.
     provisional: Vec<Key>,
     patterns: BTreeMap<&'a str, Option<Regex>>,
     budget: Budget,
@@ -180,8 +181,8 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// Whether the lenient policy ignores an error type: one that arises only because a record may have undeclared properties, or because
-/// the reader rejects those.
+/// Whether the lenient compatibility policy ignores this kind of incompatibility. It ignores those that arise only because a record may
+/// have undeclared properties, or because the reader schema rejects undeclared properties.
 fn is_lenient_about(kind: &str) -> bool {
     kind.starts_with("ADDITIONAL_PROPERTIES_")
         || kind.starts_with("PROPERTY_")

@@ -60,7 +60,8 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// Collects the first incompatibilities under `root`, with their full paths.
+/// Flattens the nested incompatibility lists, starting at `root`, into one list with full schema paths. Stops after
+/// `MAX_INCOMPATIBILITIES` entries.
 pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibility>, Exhausted> {
     let (mut findings, mut budget) = (Findings::default(), Budget::new(MAX_STEPS));
     let mut stack = vec![(Step::Here, lists[root].iter())];

@@ -8,7 +8,8 @@ use crate::incompatibility::Pair;
 use crate::json::{Bounds, NumberRules, Shape, StringRules};
 use crate::limits::{Budget, Exhausted};
 
-/// For an upper and then a lower bound: its JSON Schema keyword, and the error types for adding and for tightening it.
+/// The names for reporting changes to a JSON Schema bound: its keyword, the error type for adding it, and the error type for tightening
+/// it. The upper bound's names come first, then the lower bound's.
 pub struct BoundNames([[&'static str; 3]; 2]);
 
 const LENGTH: BoundNames = BoundNames([
@@ -119,8 +120,8 @@ fn numbers(reader: &NumberRules, writer: &NumberRules, found: &mut Entries<'_>) 
     }
 }
 
-/// Compares two `multipleOf` values by their integer parts, as Confluent does. If the writer's is 0, where Confluent fails, the exact
-/// values are compared.
+/// Compares the `multipleOf` values of the reader and writer schemas by their integer parts, as Confluent does. If the writer's integer
+/// part is 0, a case in which Confluent fails, the exact values are compared.
 fn multiples(reader: f64, writer: f64) -> Option<&'static str> {
     if reader == writer {
         return None;

@@ -7,9 +7,9 @@ use crate::record::{Found, Stop, Walked, mismatch, stop, too_complex};
 use crate::value::Value;
 
 pub enum Failure {
-    /// The value violates the schema. The error is omitted while a subschema is only being tried.
+    /// The value violates the schema. There are no error details if the caller only tests whether a subschema matches.
     Invalid(Option<Stop>),
-    /// Validation could not finish, which `not` and `anyOf` must not turn into a success.
+    /// Validation could not finish. Unlike with a mismatch, an enclosing `not` or `anyOf` must not turn this result into a success.
     Undecided(Stop),
 }
 

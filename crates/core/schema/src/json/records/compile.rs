@@ -73,7 +73,7 @@ struct Compiler<'a> {
     by_address: BTreeMap<*const Value, NodeId>,
     queue: Vec<(NodeId, Location<'a>)>,
     resources: BTreeMap<Rc<str>, usize>,
-    /// The anchors that dynamic references name.
+    /// The names of the JSON Schema anchors that dynamic references refer to, each with its index.
     anchors: BTreeMap<&'a str, usize>,
     dynamic_anchors: BTreeMap<(usize, usize), NodeId>,
     budget: Budget,

@@ -26,7 +26,7 @@ pub(crate) use compile::compile;
 /// Identifies a compiled JSON subschema by its index in [`Validator::nodes`].
 type NodeId = usize;
 
-/// The most subschemas that are searched for the type of a column.
+/// The maximum number of subschemas to search when determining a column's type.
 const MAX_SUBSCHEMAS_PER_COLUMN: usize = 1024;
 
 #[derive(Debug)]

@@ -95,7 +95,8 @@ fn message_without_nested_messages(descriptor: &Fields<'_>, is_proto3: bool) -> 
     Ok(message)
 }
 
-/// Decodes `reserved` statements. The ranges are in the descriptor field `number`, the names in the next one.
+/// Decodes the `reserved` statements of a Protobuf descriptor. Reserved ranges are in the descriptor's field `number`, and reserved names
+/// in field `number + 1`.
 fn reserved(
     descriptor: &Fields<'_>,
     number: u64,

@@ -19,9 +19,9 @@ enum Type {
     RepeatedEnum(&'static [&'static str]),
 }
 
-/// The extension number of `Meta` in every options message.
+/// The field number of Confluent's `Meta` extension, which is the same in all Protobuf options messages.
 const META: u64 = 1088;
-/// The fields of `confluent.Rule`, from number 1.
+/// The field names of the `confluent.Rule` message, in order of their field numbers, which start at 1.
 const RULE_FIELDS: [&str; 4] = ["name", "doc", "expr", "sql"];
 
 pub const FILE: Table = Table {

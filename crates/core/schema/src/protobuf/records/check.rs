@@ -70,7 +70,8 @@ fn check_value(
     }
 }
 
-/// Adds a field to an error's path. The index in a repeated field is computed only now, from the valid bytes `before` it.
+/// Adds a field to the path in a validation error. For a repeated field, the item's index is found by counting the field's occurrences in
+/// `before`, the valid bytes that precede the error.
 #[cold]
 fn in_occurrence(stop: Stop, field: &Field, mut before: &[u8]) -> Stop {
     let has_index = matches!(field.cardinality, Cardinality::Repeated { .. } | Cardinality::Map);

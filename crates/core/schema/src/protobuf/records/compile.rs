@@ -10,7 +10,7 @@ use crate::protobuf::ast::{self, FieldType, File, Label, Syntax, standard_option
 use crate::protobuf::symbols::{find, qualify};
 use crate::protobuf::{ProtobufSchema, parse};
 
-/// The types of the files in [`crate::protobuf::well_known`].
+/// The `.proto` source text that defines the well-known types of the files listed in [`crate::protobuf::well_known`].
 const WELL_KNOWN: [&str; 5] = [
     include_str!("well_known/confluent.proto"),
     include_str!("well_known/confluent_type.proto"),
@@ -59,7 +59,7 @@ pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaE
     ))
 }
 
-/// Records the message indexes of the schema's own messages.
+/// Assigns each message type declared in the schema its message index, by which the Confluent wire format identifies the type.
 fn place(result: &mut Messages, parent: Option<MessageId>, declared: &[ast::Message]) -> Vec<MessageId> {
     let scope = parent.map_or(&result.package, |parent| &result.messages[parent].full_name).clone();
     let mut ids = Vec::new();

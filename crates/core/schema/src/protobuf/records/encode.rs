@@ -248,7 +248,7 @@ fn enum_number(definition: &Enum, value: &Value) -> Walked<i32> {
     })
 }
 
-/// Writes the fields of a `Timestamp`, a `Duration` or a `FieldMask`.
+/// Parses the JSON string form of a `Timestamp`, `Duration` or `FieldMask`, and writes the message's Protobuf fields.
 fn text_form(special: Special, value: &Value, out: &mut Vec<u8>) -> Walked {
     let text = value.as_str();
     let (seconds, nanos) = match special {

@@ -1,4 +1,4 @@
-//! Applies an edit of a record's JSON to its bytes, as a three-way merge.
+//! Applies a user's edit of a Protobuf record's JSON form to the original binary record, as a three-way merge.
 //!
 //! A record's JSON omits unknown Protobuf fields and the bytes of strings that are not UTF-8. To preserve them, the JSON is encoded with
 //! and without the edit, and each field that is equal in both is copied from the original bytes.
@@ -49,7 +49,8 @@ impl<'a> ByNumber<'a> {
     }
 }
 
-/// Merges an edit into a message's original bytes. The recursion is as deep as the edited message, which the encoder has limited.
+/// Merges an edit into a Protobuf message's original bytes. The recursion depth is bounded, because the encoder has already limited the
+/// edited message's nesting.
 pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> Walked<Vec<u8>> {
     if versions.edited == versions.unedited {
         return Ok(versions.original.to_vec());
@@ -77,7 +78,8 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
         let is_repeated = matches!(field.cardinality, Cardinality::Repeated { .. } | Cardinality::Map);
         let merged = match (&field.kind, type_in_any) {
             (Kind::Bytes, Some(id)) => merge_nested(messages, id, values, &mut out),
-            // Drop a field that the edited message lacks, including a oneof member that a later one had replaced.
+            // Drop a field that is not in the edited message. This includes a oneof field that a later field of the same oneof overrode
+            // in the original bytes.
             _ if values.edited.is_empty() => Ok(()),
             _ if values.edited == values.unedited => {
                 copy(values.original, &mut out);
@@ -166,7 +168,8 @@ fn merge_items(
     Ok(())
 }
 
-/// For each new item the position of an equal old one, if there is one; and the positions of the other old items.
+/// Matches the items of an edited repeated field with the old items. Returns, for each new item, the index of an equal old item, if any.
+/// Also returns the indexes of the unmatched old items.
 fn find_unchanged(old: &[Occurrence<'_>], new: &[Occurrence<'_>]) -> (Vec<Option<usize>>, BTreeSet<usize>) {
     let is_in_place = |at: usize| old.len() == new.len() && old[at] == new[at];
     let mut moved = BTreeMap::<&[u8], VecDeque<usize>>::new();

@@ -40,7 +40,7 @@ pub(crate) struct Messages {
     enums: Vec<Enum>,
     by_name: BTreeMap<String, MessageId>,
     package: String,
-    /// The messages at the top of the schema's own file.
+    /// The top-level (non-nested) messages of the schema's own `.proto` file.
     top_level: Vec<MessageId>,
 }
 
@@ -53,7 +53,7 @@ struct Message {
     by_name: BTreeMap<String, usize>,
     /// The positions of the `required` fields.
     required: Vec<usize>,
-    /// The positions of the fields that are not written if they have their default value.
+    /// The indexes of the Protobuf fields with implicit presence, which are not serialized if they have their default value.
     implicit: Vec<usize>,
     oneof_names: Vec<String>,
     /// Whether a nested message may use Protobuf's group wire encoding. This is needed because schema text generated from a descriptor
@@ -105,7 +105,7 @@ enum Kind {
     Enum(usize),
     Message(MessageId),
     Group(MessageId),
-    /// A type that neither the schema nor its references define, which a lenient registry may have stored.
+    /// The field's type is not defined in the schema or its references. A lenient registry may have accepted such a schema.
     Undefined(String),
 }
 
@@ -179,7 +179,8 @@ impl Messages {
         indexes
     }
 
-    /// Resolves one message index of Confluent's framing within `parent`, or at the top level.
+    /// Looks up a message type by its index, as used in Confluent's wire format: among the types nested in `parent`, or among the
+    /// top-level types if there is no parent.
     pub fn declared_in(&self, parent: Option<MessageId>, index: usize) -> Walked<MessageId> {
         let declared = parent.map_or(&self.top_level, |parent| &self.messages[parent].nested);
         declared.get(index).copied().ok_or_else(|| {

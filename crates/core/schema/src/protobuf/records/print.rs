@@ -193,8 +193,8 @@ impl Printer<'_> {
         }
     }
 
-    /// Prints an `Any`. The JSON mapping has no form for a type that the schema does not know, so its bytes appear as `value`, in
-    /// base64.
+    /// Prints a Protobuf `Any` as JSON. If its type is not in the schema, the standard JSON mapping cannot represent it, so its bytes are
+    /// printed in base64 in a `value` field.
     fn any(&mut self, url: &[u8], content: Raw<'_>, depth: usize) -> Walked {
         if url.is_empty() && content.bytes.is_empty() {
             return self.out.put("{}");
@@ -218,7 +218,7 @@ impl Printer<'_> {
     }
 }
 
-/// The string for a `Timestamp`, a `Duration` or a `FieldMask`.
+/// Formats a Protobuf `Timestamp`, `Duration` or `FieldMask` as the string that represents it in JSON.
 fn text_form(special: Special, values: &Values<'_>) -> Walked<String> {
     if special == Special::FieldMask {
         let paths = of(values, 0).iter().map(|path| {

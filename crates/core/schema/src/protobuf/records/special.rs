@@ -1,4 +1,5 @@
-//! The well-known types that have a JSON form of their own, and the texts of those that appear as strings.
+//! Protobuf well-known types with a special JSON mapping, and the parsing and formatting of those that map to strings, such as
+//! `Timestamp` and `Duration`.
 
 use super::compile::camel_case;
 use crate::record::time::{self, SECOND};
@@ -12,7 +13,7 @@ pub enum Special {
     Duration,
     Timestamp,
     FieldMask,
-    /// `Struct`, `ListValue`, `Int32Value` and so on, which appear as the value of their only field.
+    /// A well-known type such as `Struct`, `ListValue` or `Int32Value`, which is represented in JSON by the value of its only field.
     Wrapper,
     Value,
 }

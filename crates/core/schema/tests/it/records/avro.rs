@@ -1,4 +1,4 @@
-//! Avro records that are malformed or above a limit, and JSON as people write it.
+//! Tests of Avro records that are malformed or exceed a limit, and of converting hand-written JSON to Avro.
 
 use headwater_schema::SchemaType::Avro;
 use headwater_schema::limits::MAX_DEPTH;

@@ -12,7 +12,8 @@ const DRAFT_4: &str = r#""$schema":"http://json-schema.org/draft-04/schema#""#;
 const DRAFT_2019: &str = r#""$schema":"https://json-schema.org/draft/2019-09/schema""#;
 const DRAFT_2020: &str = r#""$schema":"https://json-schema.org/draft/2020-12/schema""#;
 
-/// Each case is the keywords of a schema, a value that fits, one that does not, and why.
+/// Tests JSON Schema validation. Each case consists of a schema's keywords, a valid value, an invalid value, and the expected error for
+/// the invalid one.
 #[track_caller]
 fn assert_keywords(cases: &[(&str, &str, &str, &str)]) {
     for (keywords, valid, invalid, problem) in cases {

@@ -133,7 +133,8 @@ impl Aggregator for Attribute {
     }
 }
 
-/// EARLIEST_BY_OFFSET and LATEST_BY_OFFSET. The state alternates between sequence numbers and values.
+/// The aggregate functions EARLIEST_BY_OFFSET and LATEST_BY_OFFSET. Their state is a flat list in which each value follows its sequence
+/// number.
 pub(super) struct ByOffset {
     latest: bool,
     /// The number of values to return as an array; `None` returns a single value.

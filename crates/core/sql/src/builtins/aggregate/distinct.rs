@@ -1,4 +1,5 @@
-//! COUNT_DISTINCT: a set of the values, which becomes a HyperLogLog sketch when it is too large for a changelog.
+//! The COUNT_DISTINCT aggregate function. Its state is an exact set of values, which is converted to a HyperLogLog sketch when it grows
+//! too large for a changelog record.
 
 use std::sync::Arc;
 
@@ -11,11 +12,11 @@ use crate::value::Value;
 const INDEX_BITS: u32 = 14;
 const REGISTERS: usize = 1 << INDEX_BITS;
 
-/// A bounded COUNT_DISTINCT keeps only the hash of a value above this size.
+/// If the size of COUNT_DISTINCT's state is limited, a value of more than this many bytes is stored only as its hash.
 const MAX_KEPT_BYTES: usize = 64;
 
-/// COUNT_DISTINCT. The state is a map whose keys are the values, or the bytes of the HyperLogLog registers. A key that is a hash maps
-/// to TRUE.
+/// The COUNT_DISTINCT aggregate. While the count is exact, its state is a map keyed by the distinct values; a key that is only a value's
+/// hash is flagged with TRUE. Once the count is approximate, the state is the bytes of the HyperLogLog registers.
 pub(crate) struct CountDistinct {
     max_exact: usize,
 }
@@ -27,7 +28,8 @@ impl CountDistinct {
     fn insert(&self, state: &mut Value, value: &Value) {
         let is_large =
             self.max_exact < usize::MAX && internal::max_size(std::slice::from_ref(value)) > MAX_KEPT_BYTES;
-        // Store a large value as its hash, unless the set already has the full value, as state written with plan format 1 can.
+        // Store a large value as its hash, unless the set already has the full value. That is possible in state written by queries with
+        // the older plan format 1.
         if is_large && !state.as_map().is_some_and(|set| set.contains_key(value)) {
             self.insert_entry(state, &Value::BigInt(hash(value).cast_signed()), &true.into());
         } else {

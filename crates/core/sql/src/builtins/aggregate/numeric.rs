@@ -43,7 +43,7 @@ impl Aggregator for Count {
     }
 }
 
-/// The sum of numbers of this type, or of the elements of arrays.
+/// The SUM aggregate function for the given numeric type. For an array argument, it adds up the elements.
 pub(super) struct Sum(pub Type);
 
 impl Sum {
@@ -99,7 +99,8 @@ impl Aggregator for Sum {
     }
 }
 
-/// MIN or MAX: a new value replaces the state if it compares with this ordering.
+/// The MIN and MAX aggregate functions. The field is `Less` for MIN, which keeps the smallest non-null value, and `Greater` for MAX,
+/// which keeps the largest.
 pub(super) struct Extreme(pub Ordering);
 
 impl Aggregator for Extreme {
@@ -132,7 +133,8 @@ pub(super) enum Statistic {
 /// squares. Each statistic stores only the numbers that it needs.
 pub(super) struct Moments(pub Statistic);
 
-/// The state of a statistic: the count, then the sums x, xx, y, yy and xy as defined at [`Moments`].
+/// The state of a statistical aggregate over inputs x and y: the row count, then the running sums x, xx, y, yy and xy that [`Moments`]
+/// defines.
 type Sums = [f64; 6];
 
 impl Moments {
@@ -141,7 +143,7 @@ impl Moments {
         std::array::from_fn(|index| numbers.get(index).and_then(Value::as_f64).unwrap_or(0.0))
     }
 
-    /// Merges sums into a statistic's state. A negative count subtracts them.
+    /// Merges the count and sums of a set of rows into the state of a statistical aggregate. A negative count removes those rows instead.
     fn combine(state: &mut Value, [m, x, xx, y, yy, xy]: Sums) -> Result<(), ValueError> {
         let [n, sum_x, sum_xx, sum_y, sum_yy, sum_xy] = Moments::read(state);
         let total = n + m;

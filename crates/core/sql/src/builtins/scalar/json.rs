@@ -1,4 +1,4 @@
-//! Functions of JSON in strings. Numbers keep their digits, and objects the order of their members.
+//! SQL functions that operate on JSON strings. They preserve the digits of numbers and the order of object members.
 
 use std::collections::BTreeMap;
 use std::fmt;

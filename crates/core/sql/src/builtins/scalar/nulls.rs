@@ -1,4 +1,4 @@
-//! Functions that choose one of their arguments.
+//! SQL functions that select one of their arguments: COALESCE, IFNULL, NULLIF, GREATEST and LEAST.
 
 use crate::builtins::Body::Plain;
 use crate::builtins::{Call, Function};

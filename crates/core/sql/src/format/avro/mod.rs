@@ -56,7 +56,8 @@ impl Layout {
         branches.iter().filter(|(_, node)| !matches!(self.nodes[*node], Node::Null))
     }
 
-    /// The key and value types, if an array of this Avro type can represent a map.
+    /// If the Avro type `id` is a record with exactly two fields, returns their types as key and value. An array of such records can
+    /// represent a map.
     fn entry(&self, id: usize) -> Option<[usize; 2]> {
         let Node::Record { members, .. } = &self.nodes[id] else { return None };
         if let [key, value] = &members[..] { Some([key.node, value.node]) } else { None }

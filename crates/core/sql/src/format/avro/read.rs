@@ -1,4 +1,4 @@
-//! From Avro records to values.
+//! Decodes Avro records into SQL values.
 
 use std::collections::BTreeMap;
 

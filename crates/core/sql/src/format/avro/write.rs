@@ -1,4 +1,4 @@
-//! From values to Avro records.
+//! Encodes SQL values as Avro records.
 
 use bigdecimal::RoundingMode;
 use headwater_schema::binary::avro::{write_block, write_bytes, write_long};

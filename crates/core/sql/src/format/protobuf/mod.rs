@@ -179,7 +179,7 @@ impl Deriver {
         Ok(format!("message {name} {{\n{lines}{nested}}}\n"))
     }
 
-    /// Declares a message and returns its name.
+    /// Appends the declaration of a nested Protobuf message with these fields to `declarations`, and returns its generated name.
     fn nested(
         &mut self,
         suffix: &str,

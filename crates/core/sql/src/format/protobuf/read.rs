@@ -76,7 +76,7 @@ impl Layout {
         Ok(())
     }
 
-    /// Adds one occurrence of a field to its value.
+    /// Decodes one occurrence of a Protobuf field, and merges it into the value decoded from earlier occurrences.
     fn merge(
         &self,
         field: &ProtobufField,

@@ -23,7 +23,7 @@ fn misfit(value: &Value, ty: &Type) -> ValueError {
     }
 }
 
-/// The bits of a value for a type that is not length-delimited.
+/// Converts a SQL value to the raw 64-bit wire value of a varint or fixed-width Protobuf type; `None` if it does not fit that type.
 fn bits(own: &ProtobufType, value: &Value) -> Option<u64> {
     match *own {
         ProtobufType::Varint { is_signed, is_64_bits } | ProtobufType::Fixed { is_signed, is_64_bits } => {

@@ -37,7 +37,7 @@ pub(super) struct TopicInput {
     pub is_requested: bool,
     pub table: Option<Table>,
     pub decoder: Arc<InputDecoder>,
-    /// The current row of a stream. Its unused columns stay NULL.
+    /// The row most recently read from a SQL stream. Columns that the query does not use stay NULL.
     row: Row,
     host: Arc<dyn Host>,
 }
@@ -48,7 +48,7 @@ pub struct InputDecoder {
     used_columns: Vec<usize>,
     is_table: bool,
     is_strict: bool,
-    /// The only keys that WHERE lets through, sorted.
+    /// If the WHERE clause matches only specific record keys: those keys, sorted.
     wanted_keys: Option<Vec<Row>>,
     /// The WHERE conditions that use only this input, applied while decoding. If they raise an error or a warning for a row, the row is
     /// kept, so that the query's main filter reports the problem.

@@ -21,7 +21,7 @@ pub(super) struct Lookup {
     width: usize,
     /// The right side's rows, each with its timestamp and whether it has matched a left row.
     rows: Vec<(Row, i64, bool)>,
-    /// The timestamps and positions of each key's rows. A key with a NULL equals none and is left out.
+    /// Maps each join key to the timestamps and positions of its rows. Keys that contain NULL are omitted, because they never match.
     index: BTreeMap<Row, BTreeSet<(i64, usize)>>,
 }
 

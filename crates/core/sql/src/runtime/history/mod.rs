@@ -1,4 +1,5 @@
-//! A history query: the joined sources are read into memory, and the rows of the first source pass through the steps one by one.
+//! Runs a history query, which reads the records that already exist. The joined sources are loaded into memory, and then the rows of the
+//! first source are processed one by one.
 //!
 //! Event-time order does not affect a query over existing records: no record is dropped as late, and a table contains the last value of
 //! each key.
@@ -31,7 +32,8 @@ use join::Lookup;
 use output::Output;
 use table::Table;
 
-/// [`History::feed`] pauses when the rows of the result take this much memory, or a quarter of what is free.
+/// The maximum size of the result rows that wait to be returned. [`History::feed`] pauses at this size, or at a quarter of the query's
+/// free memory if that is less.
 const MAX_READY_BYTES: usize = 1 << 20;
 
 pub(super) struct History {
@@ -175,7 +177,8 @@ impl History {
         }
     }
 
-    /// Processes decoded records until the caller should take the result rows. It consumes at least one if the query needs more input.
+    /// Feeds decoded records into the query, stopping early if it needs no more input or its result buffer is full. At least one record
+    /// is consumed if the query needs more input.
     pub fn feed(&mut self, records: &mut Decoded) -> Result<()> {
         while !self.has_enough()
             && let Some(item) = records.items.next()
@@ -220,8 +223,8 @@ impl History {
             }
     }
 
-    /// Adds a row to the join's lookup table if the current input is the right side of a join, and otherwise runs it through the query.
-    /// The joins are the first stages, in the order of the inputs.
+    /// Processes one input row. A row from the right side of a join is added to that join's lookup table; any other row is passed through
+    /// the query's stages. The joins are the first stages, in the same order as their inputs.
     fn accept(&mut self, row: Row, timestamp: i64) -> Result<()> {
         match self.stages.get_mut(self.ended_inputs) {
             Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)),

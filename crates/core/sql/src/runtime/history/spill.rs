@@ -1,4 +1,4 @@
-//! Sorted runs of a table's rows in a temporary file, and their merge.
+//! Spills a table's rows to a temporary file as sorted runs, and merges the runs when reading them back.
 //!
 //! Each sorted run in the spill file is a sequence of blocks: an eight-byte length followed by complete entries. The merge keeps one
 //! block per run in memory.
@@ -124,7 +124,7 @@ impl Spill {
         self.read_head(self.runs.len() - 1)
     }
 
-    /// Reads the next entry of a run, if it has one.
+    /// Reads the next entry, if any, of the sorted run `index` in the spill file.
     fn read_head(&mut self, index: usize) -> Result<()> {
         let run = &mut self.runs[index];
         if run.position == run.block.len() {

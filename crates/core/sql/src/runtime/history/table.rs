@@ -43,7 +43,8 @@ fn key_bytes(key: &Key) -> usize {
 }
 
 impl Table {
-    /// Creates an empty table. If the query is expected to end after `limit` rows, the first pass keeps only the smallest keys.
+    /// Creates an empty table. If the query is expected to end after `limit` rows, the first scan of the input keeps only the rows with
+    /// the smallest keys.
     pub fn new(limit: Option<usize>, memory: Memory, host: Arc<dyn Host>) -> Table {
         let keys = limit.map_or(Keys::All, |min_count| Keys::Smallest { min_count, end: None });
         Table { keys, rows: BTreeMap::new(), bytes: 0, spill: None, memory, host }
@@ -56,7 +57,7 @@ impl Table {
             _ => {}
         }
         let key_bytes = key_bytes(&key);
-        // A deletion must be kept only if the spill file may have an earlier row of its key.
+        // Keep a tombstone only if rows were spilled to disk, because the spill file may have an earlier row with the same key.
         let replaced = if version.is_deletion() && self.spill.is_none() {
             self.rows.remove(&key)
         } else {

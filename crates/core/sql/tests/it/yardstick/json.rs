@@ -86,8 +86,8 @@ impl Json {
         self.optional(name)?.parse().ok()
     }
 
-    /// Whether an actual value is this expected one. Doubles may differ by a millionth, and decimals must have the same scale. An absent
-    /// field is null, and the cases write the names of fields in any case.
+    /// Whether `actual` matches this expected value. Doubles may differ by a millionth, and decimals must have the same scale. An absent
+    /// field counts as null, and field names are case-insensitive.
     pub fn matches(&self, actual: &Json, ty: &Type) -> bool {
         let member = |json: &Json, name: &str| {
             let found = json.members().iter().find(|(known, _)| known == name);

@@ -1,5 +1,5 @@
-//! ksqlDB's own query tests as an outside yardstick. They are not open source, so they are read from a checkout of
-//! `confluentinc/ksql` that `HEADWATER_KSQL_CHECKOUT` names. `./test --full ksql` runs this.
+//! Runs ksqlDB's own query tests as an independent reference. They are not open source, so they are read from the `confluentinc/ksql`
+//! checkout at `HEADWATER_KSQL_CHECKOUT`. Run them with `./test --full ksql`.
 //!
 //! A test run passes if each sink has the expected records in order, and the sources have the expected columns and formats. A case that
 //! expects an error passes with any error. Checks of internal topics, and cases that need ksqlDB's test-only functions, are skipped.

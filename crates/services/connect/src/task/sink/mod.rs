@@ -1,4 +1,5 @@
-//! A sink task: consumes, converts, puts, and commits only offsets whose records are durable or in the dead-letter queue.
+//! Runs a sink task: consumes records, converts them and passes them to the connector's `put`. Offsets are committed only for records
+//! that are durably written or in the dead-letter queue.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -33,7 +34,7 @@ use outputs::Outputs;
 use progress::Progress;
 pub(super) use put::PutThrottle;
 
-/// How long a poll waits for records before commands and commits get their turn.
+/// The maximum time that a poll waits for records, after which the task handles commands such as pause, and offset commits.
 const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) async fn run(
@@ -193,7 +194,7 @@ impl Running<'_, '_> {
 
     async fn poll(&mut self, command: Command) -> Result<ConsumerEvent> {
         let pauses = command == Command::Pause || !self.backlogs.is_empty();
-        // Pause or resume all assigned partitions, which an empty list selects.
+        // Pause or resume the consumer. An empty partition list means all assigned partitions.
         match (std::mem::replace(&mut self.is_consumer_paused, pauses), pauses) {
             (false, true) => self.consumer.pause(&[]).await.map_err(connect_error)?,
             (true, false) => self.consumer.resume(&[]).await.map_err(connect_error)?,
@@ -250,8 +251,8 @@ impl Running<'_, '_> {
         }
         for first in Vec::from_iter(backlog::first_records(&batch)) {
             self.attempt.task.status.note_topic(&Arc::from(first.topic));
-            // Describing a topic once is enough: added partitions cause a rebalance and a recreated topic causes a discontinuity, and
-            // both clear `described`.
+            // Look up each topic's id and partition count only once. `described` is cleared, which repeats the lookup, after a rebalance
+            // (which added partitions cause) and after a topic is recreated.
             if self.sink.needs_topics() && self.described.insert(first.topic.to_owned()) {
                 let topic = self.consumer.partitions_for(first.topic).await.map_err(connect_error)?;
                 let id = self.progress.topic_id(&first.place()).unwrap_or(topic.id).to_string();
@@ -269,7 +270,8 @@ impl Running<'_, '_> {
 
     async fn flush(&mut self, flush: Flush) -> Result<()> {
         if !self.progress.is_all_durable() {
-            // If the flush fails, reset the progress threshold, so that merely buffering more records does not end the sink's outage.
+            // After a failed flush, stop counting newly buffered records as progress, so that buffering alone does not make the sink
+            // appear to have recovered.
             let durable =
                 self.sink.flush(flush).await.inspect_err(|_| self.throttle.buffered_at_failure = i64::MAX)?;
             self.note_durable(durable);

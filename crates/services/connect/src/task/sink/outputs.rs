@@ -119,7 +119,8 @@ impl Outputs {
         Ok(())
     }
 
-    /// Waits for all acknowledgements. A record that cannot be written is an error of the task, so that it is not lost.
+    /// Waits until Kafka has acknowledged all records that the sink task produced. A failed write fails the task, so that the record is
+    /// not lost.
     pub(super) async fn flush(&mut self) -> Result<()> {
         for (topic, delivery) in std::mem::take(&mut self.unacknowledged) {
             delivery.await.map_err(|error| write_error(&topic, error))?;

@@ -41,8 +41,9 @@ impl Progress {
         first_records(batch).all(|first| self.topic_id(&first.place()).is_some())
     }
 
-    /// Starts tracking the partitions of a polled batch, with the topic ids from the consumer's `positions`. Their first offsets are
-    /// committed too, because `auto.offset.reset=latest` would otherwise skip the batch after an outage.
+    /// Starts tracking the offsets of a polled batch's partitions, taking their topic ids from the consumer's `positions`. A new
+    /// partition's first offset becomes committable immediately; otherwise `auto.offset.reset=latest` would skip the batch after an
+    /// outage.
     pub(super) fn identify(&mut self, batch: &Batch, positions: &Offsets) {
         for first in first_records(batch) {
             let topic_id =
@@ -70,7 +71,7 @@ impl Progress {
         self.0.values().all(|it| it.processed.is_empty())
     }
 
-    /// The number of offsets that are processed and not durable.
+    /// Returns the number of offsets that the sink task has processed but not yet reported as durable in its destination.
     pub(super) fn buffered(&self) -> i64 {
         self.0.values().filter_map(|it| Some(it.processed.last()?.offset - it.durable.offset)).sum()
     }

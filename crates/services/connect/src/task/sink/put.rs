@@ -167,8 +167,8 @@ impl Running<'_, '_> {
         verdict
     }
 
-    /// Dead-letters the bad record that ended a `put`, and returns the error that fails the task. Does nothing if errors are tolerated,
-    /// because the retry reports those records again.
+    /// Sends the bad record that ended a sink's `put` call to the dead-letter queue, and returns the error that fails the task. Does
+    /// nothing if `errors.tolerance` is `all`, because the retried call reports its bad records again.
     async fn reject_fatal_record(&mut self, backlog: &Backlog, put: &PutContext, taken: usize) -> Result<()> {
         let Some((index, message)) = put.iter().next().filter(|_| !self.attempt.is_tolerant()) else {
             return Ok(());

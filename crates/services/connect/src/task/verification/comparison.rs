@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use super::sorter::Runs;
 
-/// The size of the entries that are buffered in memory before they are sorted to disk.
+/// The maximum size of the in-memory buffer of the external sort. A full buffer is sorted and written to disk as one run.
 const RUN_BYTES: usize = 8 << 20;
 /// The maximum number of differing keys that are kept for a repair.
 const MAX_KEYS: usize = 100_000;
@@ -71,7 +71,7 @@ struct KeyState {
     ambiguity: Option<Omission>,
 }
 
-/// Why a key or one of its columns is not compared.
+/// Why a key, or one of its columns, is skipped when a connector's topics are compared with its database.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Omission {
     Recent,
@@ -133,7 +133,7 @@ impl Comparison {
         Ok(())
     }
 
-    /// Completes the report, and returns the first differing keys.
+    /// Compares the collected table rows and topic records, completes the verification report, and returns the first keys that differ.
     pub(super) async fn finish(
         mut self,
         destination: Destination,

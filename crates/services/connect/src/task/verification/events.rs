@@ -20,7 +20,8 @@ pub(super) const KEY_FORMAT: Options = Options { replace_null_with_default: fals
 pub(super) struct Topic {
     pub tables: Vec<CapturedTable>,
     path: &'static [&'static str],
-    /// The columns, each with the marker that a change event contains if the value is unchanged and missing from the database's log.
+    /// The table's columns, each with its unavailable-value marker, if any. A change event contains that marker when the database's log
+    /// omits an unchanged value.
     columns: BTreeMap<Arc<str>, Option<Value>>,
     /// The [`origin`] (topic prefix, database, schema and table name) of each table that is captured into this topic.
     origins: Vec<[String; 4]>,

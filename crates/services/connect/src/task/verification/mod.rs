@@ -1,4 +1,5 @@
-//! Compares a connector's tables with its topics by key, while both change. It runs on the worker that has the connector's first task.
+//! Compares a connector's database tables with its Kafka topics, key by key, while both are being written. The comparison runs on the
+//! worker that has the connector's first task.
 //!
 //! | File | Job |
 //! | --- | --- |
@@ -61,7 +62,8 @@ struct Job {
     connector: ConnectorConfig,
     task: Weak<LiveStatus>,
     report: watch::Sender<Report>,
-    /// Whether repair events are written even to topics that appear to contain another producer's records.
+    /// Whether the events that correct the differences found by the verification are written even to topics that appear to contain
+    /// another producer's records.
     is_forced: bool,
 }
 

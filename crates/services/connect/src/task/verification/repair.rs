@@ -70,8 +70,8 @@ impl<'a> Repair<'a> {
         // List the tables again, so that delete events have a current log position, and none are written for a renamed or dropped
         // table.
         self.plan_deletes(keys, tables.list(properties, context).await?).await?;
-        // Put the delete events before the read events, because in a downstream database a stale row may hold a unique value that a
-        // missing row needs.
+        // Emit the delete events before the snapshot read events that restore missing rows. Otherwise inserting a missing row in a
+        // downstream database could violate a unique constraint because of a stale row.
         self.encoded.records.rotate_left(reads);
         self.write().await
     }
@@ -138,7 +138,8 @@ impl<'a> Repair<'a> {
             ));
         }
         let planned = self.planned.len();
-        // Read most new records before pausing the source task, so that the pause is short.
+        // Drop the repairs of keys that have newer records in the topic. This is repeated while the source task is paused; doing it now
+        // keeps that pause short.
         self.discard_changed().await?;
         let barrier = self.job.reach_barrier().await?;
         self.job.begin("writing the repairs");
@@ -179,7 +180,8 @@ impl<'a> Repair<'a> {
     }
 }
 
-/// The error for an unreadable record that may be newer than the table scan, and so could have changed any key.
+/// Creates the error that stops a repair when a topic record cannot be parsed as a change event. The record may be newer than the table
+/// scan, and could have changed any key.
 pub(super) fn unreadable(record: &ConsumedRecord<'_>) -> ConnectError {
     ConnectError::data(format!(
         "The new record at offset {} of {} is not a change event with a key.",
@@ -188,7 +190,8 @@ pub(super) fn unreadable(record: &ConsumedRecord<'_>) -> ConnectError {
     ))
 }
 
-/// The table's delete event and tombstone for a key in JSON. As under the default replica identity, `before` has only the key's values.
+/// Builds the table's delete event and tombstone for a key given as JSON. As with PostgreSQL's default replica identity, the event's
+/// `before` field has only the key columns' values.
 fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
     let schema = table.blank.key.schema.as_ref()?;
     let key = match (json::read(key, Some(schema), KEY_FORMAT), schema.fields()) {

@@ -20,7 +20,7 @@ use crate::clients::{ClientSettings, connect_error};
 use crate::pipeline::Pipeline;
 
 const COMMIT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
-/// The verification fails if the lag has not shrunk in so many checks.
+/// A sink connector's verification fails if the connector's lag has not decreased in this many checks.
 const MAX_STALLED_CHECKS: u32 = 240;
 
 pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result<()> {
@@ -88,7 +88,7 @@ async fn await_commits(job: &Job, ends: &Offsets) -> Result<Offsets> {
     }
 }
 
-/// Adds the topics' records up to the current end offsets to the comparison.
+/// Reads the sink's topics up to their current end offsets, and collects the records for comparison with the destination tables.
 async fn read(
     job: &Job,
     reader: &mut TopicReader<'_>,

@@ -49,7 +49,7 @@ fn write<T: Serialize>(items: impl Iterator<Item = Result<T>>) -> Result<File> {
 
 struct Merge<T> {
     runs: Vec<Lines<BufReader<File>>>,
-    /// The next item of each run, with the run's index.
+    /// The next item of each sorted run that is being merged, with the run's index.
     heads: BinaryHeap<Reverse<(T, usize)>>,
 }
 

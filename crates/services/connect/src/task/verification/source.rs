@@ -63,7 +63,8 @@ pub(super) async fn verify(
     drop(job.reach_barrier().await?);
 
     job.begin("reading the topics");
-    // Read twice: during the first pass, compaction may remove records in favor of newer ones, which the second pass reads.
+    // Read to the end of the topics, then continue to their new end: compaction may have removed unread records during the first pass in
+    // favor of newer ones.
     for _ in 0..2 {
         reader.extend().await?;
         while let Some(batch) = reader.next().await? {

@@ -26,7 +26,8 @@ pub(super) struct TopicReader<'a> {
     pub unread_topics: BTreeSet<String>,
     /// Maps each assigned topic partition to an index, counted from 0 in the order of assignment.
     numbers: BTreeMap<TopicPartition, usize>,
-    /// The offsets to read to. They are high watermarks, because a committed transaction may not have its markers yet.
+    /// The offset up to which each partition is read. It is the high watermark instead of the last stable offset, because a committed
+    /// transaction may not have its markers yet.
     pub ends: Offsets,
     /// For each partition, the first offset that may be newer than the table scan. In unlisted partitions, any record may be newer.
     pub recent: Offsets,

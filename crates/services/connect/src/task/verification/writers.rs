@@ -18,7 +18,8 @@ pub(crate) fn shares_prefix(left: &Properties, right: &Properties) -> bool {
     prefixes.is_some_and(|(left, right)| left.trim() == right.trim())
 }
 
-/// Excludes from the repair all keys of topics that another source connector also writes to.
+/// Removes from `keys`, the record keys that the verification will repair, all those in topics that another source connector also writes
+/// to.
 pub(super) async fn exclude_shared_topics(job: &Job, keys: &mut Keys) -> Result<()> {
     let worker = &job.worker;
     worker.statuses.refresh().await.map_err(connect_error)?;

@@ -21,7 +21,8 @@ use super::{Mapping, OwnSchema, Serde, unfit};
 use crate::{Error, RegistryClient, ResolvedSchema, Result, SchemaText};
 use plan::Plan;
 
-/// Writes values in Avro's binary encoding, and reads the records of any schema that Avro can resolve to the type's.
+/// An Avro serde for a Rust type. It writes Avro's binary encoding, and reads records of any writer schema that Avro's schema resolution
+/// can convert to the type's schema.
 ///
 /// ```no_run
 /// use headwater_client::typed::{AsyncTopic, Immediate, format::Text};

@@ -19,7 +19,7 @@ pub(super) enum Plan {
     Bytes,
     String,
     Enum(Arc<[String]>),
-    /// A union of `null`, at this index, and one other type.
+    /// A union of `null` and one other type. Holds the index of the `null` branch, and the other type.
     Optional(u8, Arc<Plan>),
     Array(Arc<Plan>),
     Map(Arc<Plan>),

@@ -28,7 +28,8 @@ impl<'de> Input<'de> {
         Err(PlanMismatch)
     }
 
-    /// Reads an Avro length, index or count. A negative value, as in a block that states its byte size, gives `PlanMismatch`.
+    /// Reads an Avro length, index or count. Returns `PlanMismatch` for a negative value, which Avro uses as the count of an array or map
+    /// block that is prefixed with its byte size.
     #[inline]
     fn size(&mut self) -> Planned<usize> {
         usize::try_from(self.long()?).map_err(|_| PlanMismatch)

@@ -27,7 +27,7 @@ pub(super) fn this_broker(server: &SharedServer) -> Entries {
     names.into_iter().map(entry).collect()
 }
 
-/// The cluster-wide dynamic defaults.
+/// Lists the cluster-wide dynamic broker defaults as DescribeConfigs entries.
 pub(super) fn all_brokers(server: &SharedServer) -> Entries {
     let image = server.image();
     let sources = NodeSources::new(server.config.file(), &image);
@@ -57,7 +57,7 @@ fn shown(name: &str, value: Option<String>, sources: &NodeSources<'_>) -> Descri
     }
 }
 
-/// The loggers of this node.
+/// Lists this node's loggers and their levels as DescribeConfigs entries.
 pub(super) fn loggers(server: &SharedServer) -> Entries {
     let entry = |(name, level): (String, crate::loggers::LogLevel)| DescribeConfigsResourceResult {
         name,

@@ -79,7 +79,8 @@ impl Fetch {
         Some(carried)
     }
 
-    /// Reports an unreadable range to the client and to the partition.
+    /// Handles an I/O error while reading records for a Fetch response: sets the partition's result to KAFKA_STORAGE_ERROR, and reports
+    /// the failure to the local replica.
     fn fail(&self, at: usize, read: &mut PartitionRead, error: io::Error) {
         *read = PartitionRead::error(ErrorCode::KafkaStorageError);
         if let Ok(partition) = self.partition(&self.wanted[at]) {
@@ -171,8 +172,8 @@ fn code_for(version: i16, error: ErrorCode) -> i16 {
     }
 }
 
-/// Whether the error arises before the partition is read. For these, Kafka returns an empty list of aborted transactions instead of
-/// null.
+/// Whether the error means that the topic or partition is unknown, or that access is denied. For these errors, Kafka returns an empty
+/// list of aborted transactions instead of null.
 fn is_unknown(error: ErrorCode) -> bool {
     matches!(
         error,

@@ -38,7 +38,7 @@ pub const ROW: Row = Row {
     decides: ApiHandler::Each { broker: handle, controller: super::fetch_metadata::handle },
 };
 
-/// The minimum time that a fetch allows for a pending sync.
+/// How long a fetch may wait for a pending disk sync to make records readable, even if its `max_wait_ms` is shorter.
 pub const SYNC_WAIT: Duration = Duration::from_secs(1);
 /// The first version with topic ids.
 const TOPIC_IDS_FROM: i16 = 13;
@@ -168,7 +168,7 @@ fn nearby(request: &Request<'_>, rack: &str) -> Option<BTreeSet<NodeId>> {
     Some(image.cluster.brokers().filter(is_near).map(|broker| broker.id).collect())
 }
 
-/// Followers need CLUSTER_ACTION on the cluster, consumers need READ on the topic.
+/// Authorizes a fetch from one partition. Followers need CLUSTER_ACTION on the cluster, and consumers need READ on the topic.
 fn check_read(request: &Request<'_>, from_replica: bool, key: &PartitionKey) -> Result<(), ErrorCode> {
     if !from_replica {
         request.check_topic(AclOperation::Read, &key.topic, key.topic_id)
@@ -230,7 +230,7 @@ impl Fetch {
             || reads.urgent
     }
 
-    /// Whether to respond with these reads: they are enough, or `max_wait` is zero and no sync or download is pending.
+    /// Whether the fetch should respond now: it has read enough, or `max_wait` is zero and no disk sync or remote download is pending.
     fn is_over(&self, reads: &Reads, max_wait: Duration) -> bool {
         self.is_enough(reads) || (max_wait.is_zero() && self.min_wait(reads).is_zero())
     }

@@ -72,8 +72,8 @@ pub(super) async fn reset_state(
             let leader_epoch =
                 broker.image().topics.partition(topic, key.partition).map(|it| it.leader_epoch);
             if let Some(leader_epoch) = leader_epoch.filter(|epoch| epoch.0 > 0) {
-                // Reading the state stores the leader epoch. If that fails, the offset reset has still succeeded, and the first fetch
-                // stores the epoch.
+                // Read the share state back only to make the share coordinator store the leader epoch. Ignore a failure: the offset reset
+                // has already succeeded, and the first ShareFetch also stores the epoch.
                 let _ = shares.persist(ReadState { key, leader_epoch }).await;
             }
             Ok(())

@@ -61,7 +61,7 @@ impl Request<'_> {
         Ok(SessionKey { group: Arc::from(group), member: Arc::from(member) })
     }
 
-    /// A partition that this broker leads and the client may read.
+    /// Looks up a partition that this broker leads, after checking that the client is authorized to read its topic.
     pub(super) fn readable_partition(&self, id: TopicIdPartition) -> Result<Arc<Partition>, ErrorCode> {
         self.check_topic(AclOperation::Read, "", id.topic_id)?;
         self.broker.partition_by_id(id.topic_id, id.partition.0)

@@ -24,7 +24,8 @@ use super::group_state::key;
 use crate::api::{ApiHandler, Request, Row};
 use crate::share::StateOperation;
 
-/// Queues an operation at the local coordinator, if the caller is a broker.
+/// Submits an operation to this broker's share coordinator. Fails with CLUSTER_AUTHORIZATION_FAILED unless `is_allowed` says that the
+/// sender is authorized as a broker.
 fn queue<O: StateOperation>(
     request: &Request<'_>,
     is_allowed: bool,

@@ -20,7 +20,7 @@ use super::{Scope, TOPIC, all_offsets, creation};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
 
-/// Enough long group ids to exceed one batch.
+/// The number of test groups. Their ids are so long that together they exceed the maximum size of one record batch.
 const COUNT: i32 = 40;
 
 fn long_id(number: i32) -> String {

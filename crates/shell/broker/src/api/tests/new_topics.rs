@@ -1,4 +1,5 @@
-//! Authorization while a topic is being created: the controller and the partitions know it before the published image does.
+//! Tests authorization during topic creation, when the topic already exists in the controller and in storage, but not yet in the broker's
+//! metadata image.
 
 use std::sync::Arc;
 
@@ -20,7 +21,7 @@ fn entry(name: Option<&str>, topic_id: Uuid) -> DeleteTopicState {
     DeleteTopicState { name: name.map(str::to_owned), topic_id }
 }
 
-/// Creates the topic and returns its id. The published image stays as it was before.
+/// Creates the test topic and returns its id, but leaves the broker with a metadata image that does not include the topic yet.
 async fn create_unpublished(broker: &Arc<Broker>) -> Uuid {
     let before = broker.image();
     let admin = Client::new(broker, Scope::Broker, Authorizer::AllowAll);

@@ -48,7 +48,7 @@ use headwater_records::{BatchBuilder, BatchOptions};
 use super::node::Client;
 use crate::request::Response;
 
-/// A message with these fields, and all others as they are by default.
+/// Builds a message with the given fields, and default values for all others.
 macro_rules! message {
     ($($name:ident)::+ { $($field:ident $(: $value:expr)?),* $(,)? }) => {
         $($name)::+ { $($field $(: $value)?,)* ..Default::default() }

@@ -159,8 +159,8 @@ fn only_a_coordinator_that_can_still_commit_returns_a_fatal_error() {
         registration.isr = [broker.node_id, FOLLOWER].into();
         registration.partition_epoch = 100;
         partition.follow_registration(broker.node_id, &registration).wake();
-        // A follower fetch just before each request must not confirm leadership: it could have been queued in a frozen leader's socket.
-        // Expect NOT_COORDINATOR.
+        // Send a follower fetch just before each request. It does not prove that this broker is still the leader, because it could have
+        // waited in the socket while the process was paused, so expect NOT_COORDINATOR.
         let stale_fetch = async || fetch_as_follower(&client, &partition).await;
         assert_eq!(errors(&client, &ahead, stale_fetch).await, [ErrorCode::NotCoordinator; 5]);
 

@@ -34,7 +34,7 @@ use records::{LiveRecords, Written};
 
 /// When keys are moved between two coordinator partitions, the delay before rechecking the other partition or retrying a write.
 const RETRY: Duration = Duration::from_secs(1);
-/// How often to log that relocation is waiting for a transaction.
+/// How often to log that a transaction is delaying the move of misplaced coordinator records to their correct partition.
 const REMINDER: Duration = Duration::from_secs(60);
 
 /// How far a loaded coordinator partition has got in moving records that are stored in the wrong partition for their key.
@@ -42,11 +42,12 @@ const REMINDER: Duration = Duration::from_secs(60);
 enum Stage {
     /// Coordinator records that are stored in the wrong partition for their key are being moved to the correct one.
     Moving,
-    /// Key relocation has finished for this coordinator partition: this process moves no more keys to its paired partition.
+    /// This process has finished moving misplaced keys, such as group ids, out of this coordinator partition, and will move no more.
     Through,
 }
 
-/// The relocation progress of all partitions of one topic.
+/// Tracks, for each partition of a coordinator's internal topic, the progress of moving groups or transactional ids that earlier builds
+/// stored in the wrong partition.
 pub(super) struct Relocations {
     table: Arc<PartitionTable>,
     stages: Mutex<BTreeMap<i32, Stage>>,
@@ -67,7 +68,8 @@ impl Relocations {
         Self { table, stages: Mutex::default(), changed: Notify::default() }
     }
 
-    /// Loads a partition and returns its state machine once relocation is complete.
+    /// Loads a coordinator partition, and returns its state machine after any groups or transactional ids in the wrong partition have
+    /// been moved.
     pub(super) async fn load<S: CoordinatorService>(
         &self,
         mut loading: Loading<'_, S>,
@@ -80,7 +82,8 @@ impl Relocations {
         let pair = || topic.partition(there).ok().filter(|other| are_alone(own, other));
         let machine = match loading.read(own, S::Machine::default()).await {
             Err(LoadError::Failed(why)) => {
-                // Mark relocation as done for a partition that failed to load, so that its paired partition does not wait for it.
+                // If this coordinator partition fails to load, mark its relocation as done, so that the partition with which it exchanges
+                // misplaced records does not wait for it.
                 self.advance(here, Stage::Through);
                 return Err(LoadError::Failed(why));
             }
@@ -104,7 +107,8 @@ impl Relocations {
             if [here, there].iter().all(|index| lock(&self.stages).get(index) == Some(&Stage::Through)) {
                 break;
             }
-            // Wait with a timeout, because there is no notification when the paired partition goes offline.
+            // Wait with a timeout, because there is no notification if the other coordinator partition of this key relocation goes
+            // offline.
             let _ = loading.runtime.timeout(RETRY, changed).await;
             loading.pause(Duration::ZERO).await?;
         }
@@ -125,7 +129,8 @@ impl Relocations {
 
     fn finish(&self, partition: i32, moved: &Result<(), LoadError>) {
         match moved {
-            // After losing leadership, clear the progress so that the coordinator of the next leader epoch resumes the relocation.
+            // After losing leadership, clear the partition's progress, so that the coordinator of the next leader epoch resumes
+            // relocating its records.
             Err(LoadError::Resigned) => lock(&self.stages).remove(&partition),
             _ => lock(&self.stages).insert(partition, Stage::Through),
         };
@@ -143,8 +148,8 @@ impl<S: CoordinatorService> Loading<'_, S> {
         load(partition, self.service.load_buffer_bytes(), state).await
     }
 
-    /// Moves misplaced groups or transactional ids to their correct partition. Retries temporary failures such as a full disk, because
-    /// that partition would otherwise serve the groups without their offsets.
+    /// Moves groups or transactional ids that are stored in the wrong coordinator partition to the correct one. Retries temporary
+    /// failures such as a full disk, because the correct partition would otherwise serve the groups without their offsets.
     async fn hand_over(
         &mut self,
         keys: &BTreeSet<Arc<str>>,

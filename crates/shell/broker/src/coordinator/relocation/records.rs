@@ -35,7 +35,7 @@ impl LiveRecords {
         Self { keys, subject, live: BTreeMap::new(), pending: BTreeMap::new() }
     }
 
-    /// A producer whose open transaction contains collected records.
+    /// If any record to relocate belongs to an open transaction, returns the producer id of one such transaction.
     pub(super) fn open_transaction(&self) -> Option<ProducerId> {
         self.pending.keys().next().copied()
     }

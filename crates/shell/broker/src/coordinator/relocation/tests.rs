@@ -27,7 +27,7 @@ const PARTITIONS: i32 = 3;
 const GROUPS: [&str; 2] = ["orders", "orderq"];
 const PRODUCER: ProducerId = ProducerId(7);
 
-/// A simulated node in memory mode, where nothing is synced incidentally.
+/// A simulated node on which acks=all does not wait for fsync, so that data is synced only when the code under test requests it.
 struct Fixture(Sim, Node);
 
 impl Fixture {

@@ -1,5 +1,5 @@
-//! Lag of consumer groups, by the names that `kafka_exporter` has given them: records that a group has not committed, and for how
-//! long the first of these has waited.
+//! Consumer group lag metrics, with the metric names of `kafka_exporter`: the number of records after a group's committed offset, and how
+//! long the first of them has waited.
 
 use std::io;
 use std::sync::Arc;
@@ -88,7 +88,7 @@ fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
     Some(Lag { of, records, seconds })
 }
 
-/// The time of the batch that holds an offset, or of the next one.
+/// Returns the maximum timestamp of the batch that contains `offset`, or of the next batch if none contains it.
 fn timestamp_at(partition: &Partition, offset: Offset) -> Option<i64> {
     let Ok(Copied::Batches(bytes)) = partition.copy_from(offset, None, 1) else { return None };
     let batch = batches(&bytes).next()?.ok()?;

@@ -25,10 +25,10 @@ use headwater_storage::data::DataDirectories;
 use crate::broker::Broker;
 use headwater_runtime::metrics::text::{self, Format, Text};
 
-/// The buffered size at which a chunk is sent.
+/// The number of buffered bytes at which the next chunk of the metrics response is sent.
 const PIECE_BYTES: usize = 32 * 1024;
 
-/// The sources of the metrics.
+/// The parts of the node that the metrics endpoint reads its values from.
 #[derive(Clone)]
 pub struct Observed {
     /// The source of request, partition and metadata metrics.
@@ -39,7 +39,7 @@ pub struct Observed {
 
 /// The destination of the metrics text.
 pub trait Sink {
-    /// Sends one chunk.
+    /// Sends one chunk of the metrics text.
     fn send(&mut self, piece: String) -> impl Future<Output = io::Result<()>>;
 }
 
@@ -50,7 +50,7 @@ impl Sink for String {
     }
 }
 
-/// The buffered text and its destination.
+/// Buffers the text of a metrics response and writes it to `sink`.
 struct ReportWriter<'a, S: Sink> {
     text: Text,
     sink: &'a mut S,

@@ -36,7 +36,7 @@ const TIMES: &[(Phase, &str)] = &[
     (Phase::ResponseSend, "Time that responses wait for the socket, in milliseconds, over a recent window."),
 ];
 
-/// One API that was used, and its counters on the cores where it was.
+/// A Kafka API that has received requests, with its metrics from each core that handled any.
 struct UsedApi<'a> {
     key: ApiKey,
     cores: Vec<&'a ApiMetrics>,

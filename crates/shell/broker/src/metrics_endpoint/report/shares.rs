@@ -1,4 +1,4 @@
-//! Share groups: sessions, acknowledgements, dead letters, and the lag and window of each share partition.
+//! Share group metrics: sessions, acknowledgements, dead letters, and each share partition's lag and window of in-flight records.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -86,7 +86,8 @@ fn totals(text: &mut Text, broker: &Broker) {
     }
 }
 
-/// The loaded share partitions, plus unloaded ones for which this broker is both the partition leader and the share coordinator.
+/// Collects the start offset, lag and statistics of share partitions for the metrics. A share partition that is not loaded is included
+/// only if this broker is both its partition leader and its share coordinator.
 async fn rows(broker: &Broker) -> Vec<Row> {
     let (_, stored) = broker.shares.context.coordinators.look(Shard::summaries).await;
     let stored = stored.into_iter().flatten().filter(|(_, summary)| summary.start_offset >= Offset::ZERO);

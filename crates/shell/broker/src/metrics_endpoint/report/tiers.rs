@@ -1,4 +1,4 @@
-//! Tiered storage. The families have no samples on a broker that has neither an object store nor a tiered replica.
+//! Tiered storage metrics. They have no samples on a broker that has neither an object store nor a tiered replica.
 
 use std::io;
 

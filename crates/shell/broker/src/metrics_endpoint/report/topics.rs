@@ -27,7 +27,7 @@ pub struct TopicSnapshot {
     pub of: Arc<TopicPartitions>,
     /// The local partitions and their statistics.
     pub partitions: Vec<(Arc<Partition>, PartitionStats)>,
-    /// Partitions that should be here and could not be opened.
+    /// The number of partitions that are assigned to this broker but could not be opened.
     pub unopened: usize,
     /// The counters of the topic's partitions, summed.
     pub counts: Counts,

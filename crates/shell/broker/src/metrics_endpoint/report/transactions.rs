@@ -69,8 +69,8 @@ pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
     Open { transactions, late_partitions, held_back: oldest }
 }
 
-/// Asks this node's transaction coordinators for the transactional id and age of each open transaction. Those of other nodes'
-/// coordinators stay unchanged.
+/// Fills in the transactional id and age of each open transaction by querying this node's transaction coordinators. Entries for
+/// transactions that another node coordinates are left unchanged.
 async fn name(broker: &Broker, open: &mut [OldestTransaction], now_ms: i64) {
     if open.is_empty() {
         return;

@@ -23,8 +23,8 @@ fn read(disk: &dyn Disk) -> BTreeMap<String, String> {
     bytes.and_then(|bytes| properties::read(&bytes).ok()).unwrap_or_default()
 }
 
-/// Binds the listener `name` at `address`, whose port is 0. The log directory is locked, so a killed predecessor has already released
-/// its port.
+/// Binds the controller listener `name`, which is configured with port 0, preferring the port stored by an earlier start. A killed
+/// earlier process has already released that port, because this process holds the log directory's lock.
 pub(super) async fn listen(
     runtime: &Runtime,
     disk: &dyn Disk,

@@ -6,12 +6,12 @@ use headwater_base::config::node::NodeConfig;
 use headwater_runtime::Runtime;
 use headwater_storage::data::{DataDirectories, DataError};
 
-/// How long a start waits for a locked directory, and how long between two tries.
+/// How long startup waits for the lock on a log directory. It retries every `LOCK_RETRY`.
 const LOCK_WAIT: Duration = Duration::from_secs(3);
 const LOCK_RETRY: Duration = Duration::from_millis(10);
 
-/// Opens the directories. One that is locked gets a little time: a process that was just killed holds its lock until its
-/// last write to the disk has returned.
+/// Opens the log directories. If one is locked, it waits briefly, because a process that was just killed holds its lock until its last
+/// disk write has returned.
 pub(super) async fn open(runtime: &Runtime, config: &NodeConfig) -> Result<DataDirectories, DataError> {
     let deadline = runtime.now() + LOCK_WAIT;
     loop {

@@ -115,7 +115,8 @@ pub async fn start_with(
     if config.roles.controller {
         registration::register_controller(&broker, &config, &bound).await?;
     }
-    // Skip this on a controller-only node: it has no partitions, and must not touch directories left by a former broker role.
+    // Register as a broker and prepare partitions only with the broker role. A controller-only node has no partitions, and must not touch
+    // directories left by a former broker role.
     if config.roles.broker {
         tasks.0.push(registration::register_broker(&broker, &config, &bound).await?);
         tasks.0.extend(housekeeping::spawn_lazy_syncs(&storage));

@@ -1,4 +1,5 @@
-//! Reconciles the partitions found at startup before clients can see them.
+//! Prepares the partitions found at startup before clients can see them: waits for unsynced records to become durable, sets stray
+//! partitions aside, and resumes moves between log directories.
 
 use headwater_storage::{moves, strays};
 

@@ -50,8 +50,8 @@ pub(super) async fn catch_up(
     quorum.activated().await.map_err(NodeError::Quorum)
 }
 
-/// Registers the broker and has it unfenced. When this returns, it leads its partitions in new epochs. The task that is returned
-/// keeps it registered.
+/// Registers the broker with the controller and waits until it is unfenced, after which it leads its partitions in new leader epochs.
+/// Returns the task that keeps the broker registered.
 pub(super) async fn register_broker(
     broker: &Arc<Broker>,
     config: &NodeConfig,
@@ -130,8 +130,8 @@ async fn register(
             Ok(answer) => {
                 let code = ErrorCode::from_code(answer.error_code);
                 let why = format!("{}: {}", code.name(), code.message());
-                // A duplicate registration is retried until the killed broker's session expires. Other rejections by a local controller
-                // are final. With a remote one, an operator may fix the cause, and Kafka's brokers retry too.
+                // Retry a duplicate registration until this broker's previous session expires. Retry other rejections only if the
+                // controller is on another node: an operator may fix the cause there, and Kafka's brokers retry too.
                 (is_remote || code == ErrorCode::DuplicateBrokerRegistration, why)
             }
             Err(error) => (is_remote || error == SubmitError::TimedOut, error.to_string()),
@@ -186,7 +186,8 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
             }
         }
         let unfenced = images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| !it.fenced));
-        // Fetching remote metadata may take longer than the session timeout, so keep sending heartbeats.
+        // Wait only briefly for the metadata to show this broker as unfenced, then send another heartbeat: fetching the metadata from a
+        // remote controller may take longer than the session timeout.
         match broker.runtime.timeout(if is_remote { ASK_AGAIN } else { IMAGE_WAIT }, unfenced).await {
             Ok(Ok(_)) => return Ok(()),
             _ if !is_remote => return Ok(()),

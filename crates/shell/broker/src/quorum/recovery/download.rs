@@ -41,7 +41,8 @@ impl fmt::Display for DownloadError {
     }
 }
 
-/// The end offset and the image of the latest snapshot of the controller that leads `epoch` at `address`.
+/// Downloads the latest metadata snapshot from the controller at `address`, which is the leader in `epoch`. Returns its end offset and
+/// metadata image.
 pub(crate) async fn latest_snapshot(
     runtime: &Runtime,
     config: &QuorumConfig,

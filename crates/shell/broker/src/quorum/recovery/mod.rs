@@ -31,7 +31,7 @@ pub(crate) struct StoredReplica {
     pub end: LogEnd,
     /// The node's latest election epoch; its log may end in an earlier one.
     pub epoch: LeaderEpoch,
-    /// Whether the node was recovered and has not run since.
+    /// Whether a quorum recovery was performed on this node and the node has not been started since.
     pub is_recovered: bool,
 }
 
@@ -85,7 +85,8 @@ impl StoredReplica {
     }
 }
 
-/// The epoch of a node's log without opening it; `None` if the node has no log.
+/// Reads the node's latest Raft epoch from its quorum state file and snapshot names, without opening the metadata log; `None` if the node
+/// has no such log.
 pub(crate) fn stored_epoch(disk: &dyn Disk) -> Result<Option<LeaderEpoch>, QuorumError> {
     if !disk.exists(METADATA_DIR).map_err(QuorumError::io(format!("reading {METADATA_DIR}")))? {
         return Ok(None);

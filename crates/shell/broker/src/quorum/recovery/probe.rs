@@ -1,4 +1,4 @@
-//! Finds out whether a controller runs, with the credentials of a stopped node.
+//! Checks whether a controller is running, by connecting to it with the credentials from a stopped node's configuration.
 //!
 //! The probe is a Raft pre-vote request that reports an empty log, so it cannot affect an election. It includes the voter's directory id,
 //! so a node whose disk was replaced is not mistaken for that voter.
@@ -22,7 +22,8 @@ const MAX_RESPONSE_BYTES: usize = 1 << 20;
 /// Whether a probe during quorum recovery found the expected voter at an address: absent, present or unclear.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Reply {
-    /// The address has no process, a node of another cluster, or a node without the voter's data.
+    /// The voter is not at the probed address: nothing listens there, or the node there belongs to another cluster or lacks the voter's
+    /// data.
     Absent,
     /// The expected controller responded, with its epoch and leader.
     Present { epoch: LeaderEpoch, leader: NodeId },

@@ -1,4 +1,5 @@
-//! The member state machine of the configured protocol, and the rebalance steps that run in polls.
+//! A consumer's group membership: the state machine for the configured `group.protocol`, and the rebalance steps that run when the
+//! application polls.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,7 +24,7 @@ use crate::machine::member::consumer::{self, ConsumerMember, Interest};
 pub(in super::super) struct Membership {
     pub(in super::super) subscription: Option<Subscription>,
     pub(in super::super) listener: Option<Box<dyn RebalanceListener>>,
-    /// Incremented for each subscription, so that lookups for an older one are discarded.
+    /// A counter that is incremented on each subscribe call, so that lookup results for an earlier subscription can be discarded.
     pub(in super::super) subscribed: u64,
     pub(super) interrupted: Option<Interrupted>,
 }
@@ -270,7 +271,7 @@ impl Core {
         ConsumerEvent::Assigned(added)
     }
 
-    /// The assigned partitions that are in `target`, and the others.
+    /// Splits the current assignment into the partitions that are in `target` and those that are not.
     fn split_assignment(&self, target: &[TopicPartition]) -> (Vec<TopicPartition>, Vec<TopicPartition>) {
         let target: BTreeSet<&TopicPartition> = target.iter().collect();
         self.assignment().into_iter().partition(|key| target.contains(key))

@@ -55,7 +55,7 @@ pub(super) enum LeaveRequest {
     Modern(ConsumerGroupHeartbeatRequest),
 }
 
-/// The timeout for leaving the group.
+/// The timeout for leaving the consumer group.
 const LEAVE_MS: u64 = 5_000;
 
 impl Core {
@@ -63,7 +63,8 @@ impl Core {
         Ok(Target::Group(self.group()?.to_owned()))
     }
 
-    /// Generation or epoch, member id and static id for requests, while this is a member.
+    /// Returns the generation or member epoch, member id and `group.instance.id` to send in requests; `None` if the consumer is not a
+    /// group member.
     pub(super) fn identity(&self) -> Option<(i32, String, Option<String>)> {
         self.membership.borrow().subscription.as_ref()?;
         let member = self.member.as_ref()?.borrow();
@@ -149,7 +150,8 @@ impl Core {
         }
     }
 
-    /// Calls the listener, which may call the consumer back.
+    /// Calls the rebalance listener, if there is one. The group state is not borrowed during the call, so the listener may call the
+    /// consumer.
     fn with_listener<T>(&self, call: impl FnOnce(&mut dyn RebalanceListener) -> T) -> Option<T> {
         let mut listener = self.membership.borrow_mut().listener.take()?;
         let result = call(&mut *listener);

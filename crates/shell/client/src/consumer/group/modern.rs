@@ -65,7 +65,7 @@ pub(super) async fn beat(core: Rc<Core>, number: u64, request: ConsumerGroupHear
     learn_names(&core, group).await;
 }
 
-/// Assigned topics whose names are not known.
+/// Returns the ids of the assigned topics whose names the consumer does not know yet.
 fn nameless(core: &Core, group: &Group) -> Vec<Uuid> {
     let names = core.topic_names();
     match &*group.borrow() {

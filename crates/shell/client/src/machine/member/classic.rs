@@ -105,7 +105,8 @@ pub enum Due {
     Leave(Option<LeaveGroupRequest>),
 }
 
-/// An assignment that is being applied, or a revocation before a join.
+/// A pending change of the member's partitions: either a new assignment that is being applied, or the revocation that precedes a
+/// JoinGroup.
 #[derive(Debug, Default)]
 struct AssignmentChange {
     number: u64,
@@ -289,7 +290,7 @@ impl ClassicMember {
         self.remembered_generation = self.identity().map_or(-1, |(generation, _)| generation);
     }
 
-    /// Reports that the lost partitions were dropped.
+    /// Tells the state machine that the consumer has dropped the partitions that it lost along with its group membership.
     pub fn released(&mut self) {
         self.losing = false;
         self.owned.clear();

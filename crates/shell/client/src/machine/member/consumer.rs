@@ -31,7 +31,7 @@ const NO_PROTOCOL: &str = "The cluster does not support the new CONSUMER group p
 const BAD_PATTERN: &str = "Invalid RE2J SubscriptionPattern provided in the call to subscribe. ";
 /// The heartbeat interval until the first response sets one.
 const FIRST_INTERVAL_MS: u64 = 1_000;
-/// The member epochs that signal a leave. A static member keeps its assignment.
+/// The member epochs that a heartbeat uses to leave the group: -1 normally, and -2 for a static member, which keeps its assignment.
 const LEAVE_EPOCH: i32 = -1;
 const LEAVE_STATIC_EPOCH: i32 = -2;
 
@@ -271,7 +271,7 @@ impl ConsumerMember {
         }
     }
 
-    /// Reports that the lost partitions were dropped.
+    /// Tells the state machine that the consumer has dropped the partitions that it lost along with its group membership.
     pub fn released(&mut self) {
         if !std::mem::take(&mut self.losing) {
             return;

@@ -10,7 +10,7 @@ use headwater_protocol::messages::consumer_group_heartbeat_request::{
 
 use super::consumer::{Interest, Settings};
 
-/// Partitions of topics by id.
+/// Sets of partition indexes, keyed by topic id.
 pub type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;
 
 /// An assignment with a local epoch. Each new assignment increments it, so that partitions which are assigned again are also

@@ -127,7 +127,7 @@ impl Rebalancer {
         self.needs_rejoin = needed;
     }
 
-    /// Whether the membership has ended since the last call.
+    /// Returns whether this member has lost its group membership since the previous call, and clears the flag.
     pub(super) fn take_lost(&mut self) -> bool {
         std::mem::take(&mut self.was_lost)
     }
@@ -201,7 +201,8 @@ impl Rebalancer {
         number
     }
 
-    /// Whether a response belongs to the request in flight, which then is complete. Call it before handling a response.
+    /// Marks the in-flight request as complete if it has this `number`, and returns whether it did. Call it before handling a response,
+    /// to detect a stale one.
     pub(super) fn end_request(&mut self, number: u64) -> bool {
         self.in_flight.take_if(|sent| *sent == number).is_some()
     }

@@ -65,8 +65,9 @@ impl<T> Queue<T> {
             && (first.stamp.is_some() || self.may_number(moment))
     }
 
-    /// After a sequence gap, the first batch that may have been written with its current sequence number. It is retried before any
-    /// batch is renumbered, because a broker accepts any first sequence number from an unknown producer.
+    /// Returns the index of the first queued batch that the broker may already have written under its current sequence number. After a
+    /// sequence gap, it is retried before any batch gets a new sequence number, because a broker accepts any first sequence number from
+    /// an unknown producer.
     fn probe(&self) -> Option<usize> {
         self.waiting.iter().position(|batch| batch.stamp.is_some() && batch.may_be_written)
     }
@@ -94,8 +95,8 @@ impl<T> Queue<T> {
         let numbered = self.waiting.iter().any(|batch| batch.stamp.is_some());
         if self.unresolved && !self.restart && !numbered {
             self.unresolved = false;
-            // A batch with an unknown outcome was written if the later batches were acknowledged. Otherwise restart the sequence numbers
-            // in a new producer epoch.
+            // A batch's outcome is unknown. If the later batches were acknowledged, it must have been written. Otherwise restart the
+            // sequence numbers in a new producer epoch.
             self.restart = self.acked_next != self.next_sequence;
             return self.restart;
         }
@@ -116,7 +117,7 @@ impl<T> Queue<T> {
         false
     }
 
-    /// Takes the first batch and puts it in flight.
+    /// Removes the next batch from the partition's queue for sending, and marks it as in flight.
     fn send(&mut self, topic: &str, partition: i32, moment: &ReadinessInputs) -> Option<Sent> {
         let mut batch = self.waiting.remove(self.first()).or_else(|| self.open.take())?;
         batch.seal();

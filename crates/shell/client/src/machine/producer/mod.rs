@@ -182,7 +182,8 @@ fn with_length(bytes: Option<&[u8]>) -> usize {
     bytes.map_or(1, |bytes| varint_size(bytes.len()) + bytes.len())
 }
 
-/// The size of a length as a varint, whose first byte has room for 6 bits and each other for 7.
+/// Returns the number of bytes in the zigzag varint encoding of `length`. The first byte holds 6 bits of the value, and each further byte
+/// holds 7.
 fn varint_size(length: usize) -> usize {
     let bits = (usize::BITS - length.leading_zeros()) as usize + 1;
     bits.div_ceil(7)
@@ -426,8 +427,9 @@ impl<T> ProducerMachine<T> {
         self.due_ms().min()
     }
 
-    /// As [`ProducerMachine::next_due_ms`], but after the time passed to [`ProducerMachine::ready`]. A batch that was due then and is
-    /// still unsent awaits a producer id, a connection or a response, so it needs no timer.
+    /// Returns the next time at which a batch is due, like [`ProducerMachine::next_due_ms`], but only times after `now_ms`, the time
+    /// passed to [`ProducerMachine::ready`]. An unsent batch that was already due needs no timer: it is waiting for a producer id, a
+    /// connection or a response.
     #[must_use]
     pub fn next_due_after_ms(&self, now_ms: u64) -> Option<u64> {
         self.due_ms().filter(|at| *at > now_ms).min()

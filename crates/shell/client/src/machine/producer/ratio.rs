@@ -10,14 +10,15 @@ pub(super) struct Ratio(f32);
 /// costs more than an undersized one.
 const FALL: f32 = 0.005;
 const RISE: f32 = 0.05;
-/// The safety factor applied to the estimate.
+/// The safety factor applied to the estimated compressed size of a batch.
 const MARGIN: f32 = 1.05;
 /// The lower bound of the estimated compression ratio. A batch is compressed in one go when sent, so this limits the input of that step
 /// to about ten times `batch.size`.
 const LEAST: f32 = 0.1;
 
 impl Ratio {
-    /// The initial estimate, also used after a batch was too large.
+    /// A compression ratio of 1, meaning no compression. It is the initial estimate, and the estimate after a batch turned out to be too
+    /// large.
     pub(super) const NONE: Ratio = Ratio(1.0);
 
     /// The estimated compressed size of a batch of `size` bytes.

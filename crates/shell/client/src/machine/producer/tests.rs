@@ -149,7 +149,7 @@ impl World {
     }
 }
 
-/// Completes a first batch, so that several may be in flight afterwards.
+/// Creates a test producer whose first batch is already acknowledged, so that it may have several batches in flight.
 fn primed(limits: Limits) -> World {
     let mut world = World::new(limits);
     world.send(50, 0, 1_000);

@@ -62,7 +62,8 @@ impl ShareMember {
         (self.next_heartbeat_ms, self.early_heartbeats) = (0, 0);
     }
 
-    /// A stalled member leaves, so that its partitions are reassigned, and rejoins when it polls. Returns whether the flag changed.
+    /// Sets whether the application has stopped polling, and returns whether that is a change. Such a member leaves the group, so that
+    /// its partitions are reassigned, and rejoins at the next poll.
     pub(crate) fn set_stalled(&mut self, is_stalled: bool) -> bool {
         std::mem::replace(&mut self.is_stalled, is_stalled) != is_stalled
     }

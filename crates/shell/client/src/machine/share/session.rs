@@ -26,7 +26,7 @@ pub(crate) struct Run {
     pub kind: i8,
 }
 
-/// The acquired offsets that have no record; `records` are ascending offsets within `acquired`.
+/// Returns the offsets in the `acquired` range that have no record. `records` lists, in ascending order, the offsets that do have one.
 pub(crate) fn gaps(
     acquired: RangeInclusive<i64>,
     records: impl IntoIterator<Item = i64>,
@@ -105,7 +105,7 @@ impl<T> ShareSession<T> {
         self.waiting.iter().chain(self.in_flight.iter().flatten()).any(|it| it.receiver.is_some())
     }
 
-    /// Queues acknowledgements for records of the current generation.
+    /// Queues acknowledgements to be sent with a later request. They must be for records acquired in the current share session.
     pub(crate) fn acknowledge(&mut self, acknowledgements: Acknowledgements<T>) {
         self.waiting.push_back(acknowledgements);
     }

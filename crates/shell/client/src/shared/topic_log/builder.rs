@@ -48,8 +48,8 @@ impl TopicLogBuilder {
         self
     }
 
-    /// A setting of a new topic. Of an existing topic only `cleanup.policy` is verified: it must be `compact`, or the value
-    /// given here.
+    /// Adds a topic setting that is used if the topic has to be created. For an existing topic, only `cleanup.policy` is verified: it
+    /// must be `compact`, or the value given here.
     pub fn topic_config(mut self, key: &str, value: impl std::fmt::Display) -> TopicLogBuilder {
         self.spec.configs.insert(key.to_owned(), value.to_string());
         self

@@ -1,4 +1,4 @@
-//! Fenced writes to a log of one partition, without transactions.
+//! Lets one writer at a time append to a single-partition topic, by fencing earlier writers without using transactions.
 //!
 //! The transaction coordinator is used only as a counter: it gives each new writer the same producer id with a higher epoch. The
 //! partition refuses every batch of an epoch below the highest that it has seen.
@@ -57,7 +57,8 @@ impl TopicLog {
 }
 
 impl ExclusiveWriter {
-    /// Appends the entries as one batch, so all or none, and waits until the log's callback has seen them. Returns the offset of the first.
+    /// Appends the entries atomically as one batch, and waits until they have been read back and passed to the log's callback. Returns
+    /// the offset of the first entry.
     ///
     /// # Errors
     /// [`Error::is_fenced`] when a newer writer exists. After any error, or if the future is dropped, this writer refuses further

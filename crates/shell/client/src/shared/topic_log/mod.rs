@@ -1,4 +1,4 @@
-//! A compacted topic as the store of a table (Kafka's `KafkaBasedLog`).
+//! Stores a key-value table in a compacted topic, like Kafka Connect's `KafkaBasedLog`.
 //!
 //! | file | job |
 //! | --- | --- |
@@ -43,7 +43,7 @@ pub struct LogEntry {
 }
 
 impl LogEntry {
-    /// Sets a key.
+    /// Creates an entry that sets `key` to `value`.
     #[must_use]
     pub fn put(key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) -> LogEntry {
         LogEntry { key: key.into(), value: Some(value.into()), headers: Vec::new() }
@@ -132,7 +132,7 @@ impl TopicLog {
         self.reader.ask("read_to_end", async |reader: Rc<Reader>| reader.read_to_end().await).await?
     }
 
-    /// Writes an entry and waits until the callback has seen it. Creates the topic if it does not exist.
+    /// Writes an entry, and waits until it has been read back and passed to the log's callback. Creates the topic if it does not exist.
     ///
     /// # Errors
     /// Writing or reading back fails. [`crate::Error::may_have_been_written`] reports whether the entry may be in the log.

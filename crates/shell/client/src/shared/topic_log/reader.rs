@@ -30,7 +30,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 type Positions = BTreeMap<TopicPartition, i64>;
 type Apply = Box<dyn FnMut(ConsumerRecord) + Send>;
 
-/// The configurations of a log's clients.
+/// The configurations of the admin client, consumer and producer that access the log's topic.
 pub(super) struct Clients {
     pub(super) admin: ClientConfig,
     pub(super) consumer: ConsumerConfig,
@@ -60,7 +60,7 @@ struct Progress {
     topic: Option<TopicInfo>,
     /// For each partition, the offset before which all records have been passed to the application's callback.
     applied: Positions,
-    /// How many reads have failed, and the last error.
+    /// The number of failed reads of the topic. `last_error` has the latest error.
     failures: u64,
     last_error: Option<Error>,
     /// The error that has permanently stopped the reading of the topic, if any.
@@ -113,7 +113,8 @@ impl Log {
         let deadline = self.deadline();
         let Some(topic) = self.refresh_topic(false, deadline).await? else { return Ok(()) };
         let latest = self.partitions(topic).into_iter().map(|key| (key, OffsetSpec::Latest)).collect();
-        // Read up to the high watermark, not the last stable offset: a commit is acknowledged before its markers are written.
+        // Read up to the high watermark. The last stable offset could exclude a transaction whose commit was already acknowledged,
+        // because its markers are written after the acknowledgement.
         let ends = self.admin.cluster.list_offsets(latest, IsolationLevel::ReadUncommitted, deadline).await;
         let ends = ends.into_iter().map(|(key, end)| Ok((key, end?.offset))).collect::<Result<_>>()?;
         self.read_up_to(&ends).await
@@ -146,7 +147,7 @@ impl Log {
         self.read_back(&written).await.map(|()| written)
     }
 
-    /// Waits until the callback has seen these acknowledged records.
+    /// Waits until the records in `written` have been read back from the topic and passed to the reader's callback.
     #[boxed]
     pub(super) async fn read_back(&self, written: &[RecordMetadata]) -> Result<()> {
         // A retried batch that the broker deduplicated may have no offset in the response. Read to the log end in that case.

@@ -31,7 +31,8 @@ pub(super) struct TopicInfo {
 }
 
 impl TopicSpec {
-    /// Looks the topic up. If it `must_exist`, a broker that does not know it has stale metadata, and the request is repeated.
+    /// Fetches the topic's id and partition count. With `must_exist`, UNKNOWN_TOPIC_OR_PARTITION is treated as stale broker metadata, and
+    /// the request is retried.
     pub(super) async fn find(
         &self,
         admin: &Admin,
@@ -82,8 +83,8 @@ impl TopicSpec {
         Err(Error::new(ErrorKind::Config, message))
     }
 
-    /// Refuses a topic whose retention would delete the table. Like Kafka Connect, it only warns if the client may not read
-    /// the topic's settings.
+    /// Fails if the topic's `cleanup.policy` differs from the required one, so that retention does not delete the stored entries. If the
+    /// client is not authorized to read the topic's settings, it only logs a warning, as Kafka Connect does.
     pub(super) async fn verify_cleanup_policy(&self, admin: &Admin, deadline: Tick) -> Result<()> {
         let resource = ConfigResource::new(ResourceType::Topic, &self.name);
         let wanted = vec![(resource, Some(vec![CLEANUP_POLICY.to_owned()]))];

@@ -43,8 +43,8 @@ impl TopicLogWriter {
         Ok(self.write_all([entry]).await?.remove(0))
     }
 
-    /// Writes all entries or none, and waits until the log's callback has seen them. Callbacks get them one by one, after the
-    /// commit.
+    /// Writes all entries in one transaction, and waits until they have been read back and passed to the log's callback. Callbacks
+    /// receive them one by one, after the commit.
     ///
     /// # Errors
     /// [`Error::is_fenced`] when a newer writer exists. If [`Error::may_have_been_written`], or if the future is dropped, the

@@ -27,7 +27,7 @@ pub(crate) fn boot_id() -> Option<String> {
     Some(text.trim().to_owned()).filter(|id| !id.is_empty())
 }
 
-/// A limit of open files that applies in addition to the process's hard limit.
+/// Returns any operating system limit on open files that applies in addition to the process's hard limit. Always `None` on Linux.
 pub(crate) fn open_file_ceiling() -> Option<u64> {
     None
 }

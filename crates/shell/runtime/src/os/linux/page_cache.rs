@@ -10,7 +10,8 @@ use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
 use crate::os::FileRef;
 
-/// The distance between probes. The kernel reads ahead at least 128 KiB, so an undetected gap costs one short wait.
+/// The distance in bytes between the test reads that check whether a file range is in the page cache. An uncached gap between them causes
+/// only one short disk wait, because the kernel reads ahead at least 128 KiB.
 const PROBE_STEP: u64 = 256 << 10;
 
 /// Alignment of memory, position and length for `O_DIRECT`: a multiple of the usual logical block sizes.
@@ -49,7 +50,7 @@ fn probes(offset: u64, len: u64) -> impl Iterator<Item = u64> {
     (offset..last).step_by(PROBE_STEP as usize).chain([last])
 }
 
-/// Whether a byte can be read without waiting; `None` where the file system cannot tell.
+/// Whether the byte at `position` is in the page cache, so that reading it would not block; `None` if the file system cannot tell.
 fn probe(file: FileRef<'_>, position: u64) -> Option<bool> {
     match read_once(file, &mut [0], position) {
         // The end of the file counts as cached, because a read there does not block.

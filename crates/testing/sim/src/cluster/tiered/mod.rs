@@ -16,10 +16,10 @@ use crate::workload::topics::NewTopic;
 
 /// `min.insync.replicas` of `__remote_log_metadata`.
 pub(super) const METADATA_MIN_ISR: usize = 2;
-/// The longest period with or without faults of the store.
+/// The simulated object store alternates between faulty and healthy periods. This is the maximum length of one period.
 const PERIOD_MS: u64 = 2_500;
 
-/// Runs a cluster seed with tiered storage, after applying `change` to its plan.
+/// Runs the cluster simulation for `seed` with tiered storage enabled. `change` adjusts the generated simulation plan first.
 #[must_use]
 pub fn run_tiered(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
     run_with(seed, |plan| {
@@ -77,7 +77,7 @@ fn enable_tiering(NewTopic { configs, .. }: &mut NewTopic, random: &mut Random) 
     }
 }
 
-/// Alternating periods with and without faults of the store, independent of the nodes' faults. They end on drop.
+/// Periodically turns object store faults on and off, independently of node faults, until it is dropped.
 pub(super) struct StoreOutages {
     store: SimStore,
     task: TaskHandle<()>,

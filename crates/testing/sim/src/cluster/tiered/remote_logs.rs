@@ -38,7 +38,7 @@ pub(in crate::cluster) async fn check(world: &mut World) -> Result<(), Abort> {
     Ok(())
 }
 
-/// Replays the metadata topic from its leaders' logs.
+/// Rebuilds the remote segment catalog by replaying the remote log metadata topic from its leaders' logs.
 fn replay(world: &World) -> Result<Catalog, String> {
     let mut catalog = Catalog::default();
     for replicas in replicas(&world.servers).values() {

@@ -51,8 +51,9 @@ pub(super) struct Member {
     positions: BTreeMap<PartitionId, i64>,
     /// The size of the topics that this member assigned as leader, to detect added partitions.
     dealt: Option<usize>,
-    /// Whether the member has done its final rejoin after the faults ended. A returning static member may lead without knowing it and
-    /// miss added partitions (before KIP-814; since then, only those added while it was away).
+    /// Whether the member has rejoined once more after the faults ended, so that all added partitions get assigned. Before KIP-814, a
+    /// restarted static leader does not know that it leads and misses added partitions. With KIP-814, it misses only those added while it
+    /// was down.
     checked: bool,
     commits: u64,
 }
@@ -88,7 +89,7 @@ impl Member {
         }
     }
 
-    /// Runs the member, reconnecting after failures, until it is released.
+    /// Runs a simulated group member, reconnecting after failures, until the workload ends or the group's members are told to stop.
     pub(super) async fn run(mut self) {
         while self.switch.stage() != Stage::Over && !self.group.released.get() {
             let ended = self.session().await;
@@ -127,7 +128,7 @@ impl Member {
         self.instance.clone().unwrap_or_else(|| self.id.clone())
     }
 
-    /// Joins, syncs and consumes on one connection.
+    /// Runs the group member on one connection: sends JoinGroup and SyncGroup, then consumes its partitions.
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
         if !self.find(&mut connection).await? {
@@ -280,7 +281,7 @@ impl Member {
         Ok(None)
     }
 
-    /// A measure of the subscribed topics and partitions, used to detect changes.
+    /// Combines the numbers of subscribed topics and partitions into one value, which is compared to detect metadata changes.
     fn extent(&self) -> usize {
         self.group.topics.borrow().iter().map(|topic| 1_000 + topic.partitions as usize).sum()
     }
@@ -415,7 +416,8 @@ impl Member {
         Ok(self.answered("OffsetCommit", code).await)
     }
 
-    /// Advances one position and commits it with the given generation. Returns the error code.
+    /// Advances the position of a randomly chosen assigned partition, and commits it with the given group generation. Returns the error
+    /// code.
     async fn commit_in(&mut self, connection: &mut Connection, generation: i32) -> Result<ErrorCode, Lost> {
         let chosen = self.random.below(self.positions.len() as u64) as usize;
         let Some((place, position)) = self.positions.iter_mut().nth(chosen) else {

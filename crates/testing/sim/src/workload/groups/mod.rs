@@ -44,7 +44,7 @@ pub struct Plan {
     pub think: Duration,
     /// A member stalls, possibly past its session timeout, at one in this many steps; 0 for never.
     pub pause_one_in: u64,
-    /// A member leaves or crashes at one in this many steps; 0 for never.
+    /// In each step, a member leaves or crashes with a probability of 1 in this number; 0 means never.
     pub leave_one_in: u64,
     /// Members use the consumer protocol (KIP-848), if the node supports it.
     pub modern: bool,

@@ -19,7 +19,7 @@ use crate::client::{Client, Connection, Lost};
 use crate::history::PartitionId;
 use crate::history::groups::{FetchedOffset, LateCommit, SentCommit};
 
-/// What kind of group a commit is made in.
+/// The rebalance protocol of the group for which offsets are committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Classic,
@@ -141,7 +141,7 @@ pub(super) async fn commit_initial_offset(client: &Client, group: &str, topic: &
     Ok(commit(client, &mut connection, 8, &by, topic, (0, 0)).await? == ErrorCode::None)
 }
 
-/// Fetches the committed offsets of `places` (0 if there is none), or returns the error code.
+/// Fetches the group's committed offset for each partition in `places` (0 if there is none), or returns the error code.
 pub(super) async fn fetch(
     client: &Client,
     connection: &mut Connection,

@@ -16,7 +16,8 @@ use crate::history::PartitionId;
 use crate::history::transactions::LastCommitted;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-/// The number of checks after which an open transaction is considered hanging. They outlast any transaction timeout.
+/// The maximum number of checks for an open transaction before it is considered hanging. Together the checks take longer than any
+/// transaction timeout.
 const MAX_TRIES: usize = 500;
 
 /// Waits until all transactions have ended, reads the committed data and adds it to the history.
@@ -71,7 +72,8 @@ pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> 
     Ok(())
 }
 
-/// The end of a partition, as soon as its last stable offset has reached it.
+/// Waits until a partition's last stable offset has reached its high watermark, and returns the last stable offset. If that takes too
+/// long, records a hanging transaction in the history and stops waiting.
 async fn stable_end(
     client: &Client,
     connection: &mut Connection,

@@ -1,5 +1,5 @@
-//! Transactions: producers of both protocols that commit, abort, pause for too long and come back as zombies, with the offsets of
-//! a group in their transactions; and consumers at both isolation levels.
+//! The simulation's transactional workload. Producers of both transaction protocol versions commit, abort, stall for too long and return
+//! as zombies, and include a group's offsets in their transactions. Consumers read at both isolation levels.
 //!
 //! Several producers share a transactional id and fence each other. A transaction writes to some partitions of one topic, and
 //! commits its own number as the offset of its id's group.
@@ -33,7 +33,7 @@ pub struct Plan {
     pub level: i16,
     /// Requests sent on an abandoned connection may arrive much later.
     pub late_requests: bool,
-    /// The wall clock jumps, which affects transaction timeouts.
+    /// Whether the simulation makes the wall clock jump, which affects transaction timeouts.
     pub clock_jumps: bool,
     /// Internal topics that are created before the first FindCoordinator.
     pub internal_topics: Vec<NewTopic>,

@@ -287,7 +287,8 @@ impl Tiered {
         })
     }
 
-    /// Waits until the topic has exactly the three objects of each of these segments, and asserts that later rounds keep them.
+    /// Waits until remote storage holds exactly the topic's segments with the start offsets `starts`, three objects for each. Then
+    /// asserts that they remain after further runs of the tiering task.
     #[track_caller]
     pub fn await_segments(&self, topic: &str, starts: &[i64]) {
         let expected: Vec<i64> = starts.iter().flat_map(|start| [*start; 3]).collect();

@@ -18,7 +18,7 @@ pub(super) const KEYS: [&str; 2] = [SUPER_USERS, ALLOW_EVERYONE];
 /// The authorizer's static configuration. The ACLs are in the metadata log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AuthorizerConfig {
-    /// `super.users`: they may do everything.
+    /// `super.users`: the principals that are allowed all operations, regardless of ACLs.
     pub super_users: BTreeSet<Principal>,
     /// `allow.everyone.if.no.acl.found`: whether a resource without ACLs is open to all principals.
     pub allow_everyone_if_no_acl_found: bool,

@@ -23,7 +23,8 @@ const OF_MECHANISMS: &[&str] = &[
     "connections.max.reauth.ms",
 ];
 
-/// A setting's synonyms in all units, including itself, finest unit first. Empty if it has none.
+/// Returns the names that set the same value as `name` in different units, including `name` itself, smallest unit first. Empty if there
+/// are no such synonyms.
 #[must_use]
 pub fn same_keys(name: &str) -> &'static [&'static str] {
     SAME.iter().find(|keys| keys.contains(&name)).copied().unwrap_or(&[])
@@ -41,8 +42,8 @@ pub fn base_name(name: &str) -> Option<&str> {
     )
 }
 
-/// The valid dynamic entries of the cluster default or, with `of_one`, of one broker. Unknown settings are kept but have no effect;
-/// read-only settings and invalid values are dropped.
+/// Filters the dynamic configuration of the cluster-wide default or, if `of_one` is set, of one broker. Read-only settings and invalid
+/// values are dropped; unknown settings are kept but have no effect.
 #[must_use]
 pub fn dynamic_entries(entries: &BTreeMap<String, String>, of_one: bool) -> BTreeMap<String, String> {
     let counts = |name: &str, text: &str| match definition(name) {

@@ -54,7 +54,8 @@ pub struct BrokerChange<'a> {
     pub entries: &'a Entries,
     /// Whether the configuration change targets a single broker instead of the cluster-wide default.
     pub of_one: bool,
-    /// The valid entries of the other level: the cluster default for a per-broker change, otherwise this broker's.
+    /// The valid dynamic settings at the level that is not being changed: the cluster-wide defaults for a per-broker change, or this
+    /// broker's settings for a cluster-wide change.
     pub other: &'a Entries,
 }
 
@@ -184,7 +185,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Stri
     Ok(())
 }
 
-/// The per-listener values of a numeric setting.
+/// Collects the values of a numeric setting's per-listener overrides (`listener.name.NAME.SETTING`).
 fn for_listeners(entries: &Entries, key: &str) -> Vec<i64> {
     let of_listeners = entries.iter().filter(|(name, _)| base_name(name) == Some(key));
     of_listeners.filter_map(|(_, text)| text.trim().parse().ok()).collect()
@@ -204,7 +205,8 @@ fn threads(key: &str, old: i64, new: i64) -> Result<(), String> {
     }
 }
 
-/// Rejects changes that this build cannot apply, so that operators do not rely on a limit or protection that is missing.
+/// Rejects dynamic configuration changes that this release cannot apply, so that operators do not rely on a limit or protection that is
+/// not in effect.
 fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), String> {
     let before = &change.current.values;
     if ["listeners", "listener.security.protocol.map"]

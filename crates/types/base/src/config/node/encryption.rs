@@ -133,8 +133,8 @@ pub(super) fn of_link(
     })
 }
 
-/// A warning for each TLS setting that has no effect because its listener is unencrypted or uses SASL. `linked` names a TLS listener of
-/// other nodes that this node connects to.
+/// Returns a warning for each TLS setting that has no effect: any setting of an unencrypted listener, or the general `ssl.client.auth` on
+/// a SASL_SSL listener. `linked` names a TLS listener of other nodes that this node connects to, whose settings therefore do apply.
 pub(super) fn without_effect(
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,

@@ -93,7 +93,7 @@ impl fmt::Debug for ListenerLogins {
 }
 
 impl ListenerLogins {
-    /// The password of a user of PLAIN.
+    /// Returns the configured password of a SASL/PLAIN user.
     #[must_use]
     pub fn password(&self, user: &str) -> Option<&str> {
         self.passwords.get(user).map(String::as_str)
@@ -138,7 +138,8 @@ pub(super) fn is_built_in_handler(name: &str, class: &str) -> bool {
     )
 }
 
-/// A listener's settings for a mechanism, looked up with both prefixes, then with the listener prefix, then without a prefix.
+/// Returns a listener's settings for a SASL mechanism. Each is looked up with the prefix `listener.name.LISTENER.MECHANISM.`, then with
+/// `listener.name.LISTENER.`, then without a prefix.
 pub(super) fn settings<'a>(
     values: &'a Values,
     texts: &'a BTreeMap<String, String>,

@@ -11,7 +11,7 @@ const STORE_PREFIX: &str = "remote.log.storage.manager.impl.prefix";
 const METADATA_PREFIX: &str = "remote.log.metadata.manager.impl.prefix";
 const METADATA_CLASS: &str = "remote.log.metadata.manager.class.name";
 
-/// Whether `name` is a setting of the object store or of the metadata topic.
+/// Whether the setting `name` has the prefix of the remote storage manager's or the remote log metadata manager's settings.
 pub(super) fn is_prefixed(values: &Values, name: &str) -> bool {
     [STORE_PREFIX, METADATA_PREFIX].iter().any(|prefix| name.starts_with(&values.text(prefix)))
 }

@@ -207,7 +207,7 @@ pub(super) fn check_early_start(values: &Values, known: &[&str]) -> Result<(), C
     Ok(())
 }
 
-/// `cordoned.log.dirs` must list configured log directories, or be `*`.
+/// Checks that `cordoned.log.dirs` is `*` or lists only configured log directories.
 pub(super) fn cordoned_log_dirs(values: &Values, log_dirs: &[String]) -> Result<(), ConfigError> {
     let cordoned = values.list("cordoned.log.dirs");
     if cordoned.iter().any(|path| path == "*") {

@@ -122,7 +122,7 @@ fn only_the_standard_authorizer_is_accepted() {
     );
 }
 
-/// A node with an SSL listener and a SASL_SSL listener.
+/// Parses a test node configuration with an SSL listener, a SASL_SSL listener and the extra settings in `more`.
 fn with_tls(more: &str) -> Result<(NodeConfig, Vec<String>), ConfigError> {
     combined(&format!(
         "listeners=TLS://:9092,BOTH://:9094,CONTROLLER://:9093\ninter.broker.listener.name=TLS\n\

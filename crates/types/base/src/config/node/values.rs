@@ -93,7 +93,7 @@ impl Values {
         i32::try_from(self.long(name)).expect("the value of an int key was parsed as 32 bits")
     }
 
-    /// A count or size whose validator excludes negative values.
+    /// Returns the value of a count or size setting as `usize`. The setting's validator must reject negative values.
     pub(super) fn size(&self, name: &str) -> usize {
         usize::try_from(self.long(name)).expect("the key's rule allows no negative value")
     }

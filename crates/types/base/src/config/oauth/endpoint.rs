@@ -31,7 +31,7 @@ pub struct HttpEndpoint {
     pub connect_timeout_ms: u64,
     /// `sasl.login.read.timeout.ms`.
     pub read_timeout_ms: u64,
-    /// The pause after the first failure; it doubles.
+    /// The initial retry backoff in milliseconds. It doubles after each further failure.
     pub backoff_ms: u64,
     /// The total time allowed for retries.
     pub retry_ms: u64,

@@ -80,7 +80,7 @@ pub enum Grant {
         /// The file with the assertion.
         path: String,
     },
-    /// `jwt-bearer` with the assertion in the file with this path (RFC 7523, section 2.1).
+    /// The `jwt-bearer` grant (RFC 7523, section 2.1). The value is the path of the file that contains the assertion.
     JwtBearer(String),
 }
 

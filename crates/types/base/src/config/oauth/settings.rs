@@ -81,7 +81,7 @@ impl<'a> Settings<'a> {
         })
     }
 
-    /// An option of the login module, without blanks around it.
+    /// Returns an option of the JAAS login module, trimmed of whitespace; `None` if it is missing or empty.
     pub(super) fn option(&self, name: &str) -> Option<String> {
         let value = self.module.as_ref()?.options.get(name)?.trim();
         (!value.is_empty()).then(|| value.to_owned())

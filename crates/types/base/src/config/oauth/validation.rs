@@ -30,7 +30,7 @@ pub enum Validation {
 pub struct SignedClaims {
     /// The claim with the user's name.
     pub subject_claim: String,
-    /// The claim with the scope.
+    /// The name of the JWT claim that contains the token's scope.
     pub scope_claim: String,
     /// `sasl.oauthbearer.clock.skew.seconds`.
     pub clock_skew_ms: i64,

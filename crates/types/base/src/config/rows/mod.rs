@@ -24,7 +24,7 @@ mod transaction;
 
 use super::definition::Definition;
 
-/// The tables of node settings.
+/// The definitions of all node settings, in one table for each area.
 const NODE: &[&[Definition]] = &[
     identity::ROWS,
     network::ROWS,
@@ -43,7 +43,7 @@ const NODE: &[&[Definition]] = &[
     ours::NODE,
 ];
 
-/// The tables of topic settings.
+/// The definitions of all topic settings: Kafka's and Headwater's own.
 const TOPIC: &[&[Definition]] = &[topic::ROWS, ours::TOPIC];
 
 /// All node settings.

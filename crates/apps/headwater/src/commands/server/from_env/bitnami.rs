@@ -1,4 +1,4 @@
-//! The variables and paths of the image `bitnami/kafka`.
+//! Supports the environment variables and file paths of the `bitnami/kafka` container image.
 
 use super::{Texts, has_node_variable};
 use crate::failure::Failure;
@@ -7,7 +7,7 @@ pub(super) const PREFIX: &str = "KAFKA_CFG_";
 pub(super) const MOUNTED: &str = "/bitnami/kafka/config/server.properties";
 const DATA: &str = "/bitnami/kafka/data";
 
-/// Name prefixes of the variables from which Bitnami's scripts generate settings, each with its replacement.
+/// The name prefixes of unsupported environment variables from which Bitnami's image generates settings, each with what to use instead.
 const UNSUPPORTED: &[(&str, &str)] = &[
     ("KAFKA_CLIENT_USER", JAAS),
     ("KAFKA_CLIENT_PASSWORD", JAAS),
@@ -20,8 +20,8 @@ const UNSUPPORTED: &[(&str, &str)] = &[
 const JAAS: &str = "KAFKA_CFG_LISTENER_NAME_<LISTENER>_PLAIN_SASL_JAAS_CONFIG";
 const STORES: &str = "KAFKA_CFG_SSL_KEYSTORE_LOCATION and the other KAFKA_CFG_SSL_ variables";
 
-/// Replaces Bitnami's variables with those of `apache/kafka`. If the configuration is for another image, Bitnami's variables are
-/// ignored, as that image ignores them.
+/// Translates the environment variables of Bitnami's Kafka image to those of the `apache/kafka` image. If the other variables show that
+/// the configuration was written for a different image, Bitnami's variables are ignored, as that image would ignore them.
 pub(super) fn translate(variables: &mut Texts, file: &Texts) -> Result<(), Failure> {
     let is_other_image = match variables.contains_key("KAFKA_PROCESS_ROLES") {
         true => !variables.contains_key("KAFKA_CFG_PROCESS_ROLES"),

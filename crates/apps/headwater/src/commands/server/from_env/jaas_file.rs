@@ -15,7 +15,7 @@ use crate::failure::Failure;
 const PROPERTY: &str = "-Djava.security.auth.login.config=";
 const SERVER: &str = "KafkaServer";
 
-/// The login modules of each section, as text.
+/// The sections of a JAAS file by name, each with the text of its login module entries.
 type Sections = BTreeMap<String, Vec<String>>;
 
 /// Adds `sasl.jaas.config` for the listeners with SASL. Without such a listener the file is not read.
@@ -70,7 +70,7 @@ fn sasl_listeners(texts: &Texts) -> Vec<String> {
     all.filter(|name| protocol_of(name).starts_with("sasl_")).map(str::to_lowercase).collect()
 }
 
-/// The mechanisms that a listener accepts, and the one with which this node authenticates to controllers.
+/// Lists the SASL mechanisms enabled on a listener. For a controller listener, also includes `sasl.mechanism.controller.protocol`.
 fn mechanisms(texts: &Texts, listener: &str) -> Vec<SaslMechanism> {
     let own = texts.get(&format!("listener.name.{listener}.sasl.enabled.mechanisms"));
     let enabled = own.or_else(|| texts.get("sasl.enabled.mechanisms"));

@@ -1,4 +1,5 @@
-//! The variables with which the image's `configure` script finds stores and their passwords in `/etc/kafka/secrets`.
+//! Supports the environment variables with which the `apache/kafka` Docker image finds key stores, trust stores and their passwords in
+//! `/etc/kafka/secrets`.
 
 use std::path::Path;
 
@@ -17,7 +18,8 @@ const FILES: [(&str, &str); 5] = [
     ("ssl.truststore.credentials", "ssl.truststore.password"),
 ];
 
-/// Replaces the pseudo-settings that name files in `directory` with the corresponding Kafka settings.
+/// Replaces the Docker image's settings that name secret files in `directory`, such as a key store or its password, with the
+/// corresponding Kafka settings.
 ///
 /// The `apache/kafka` image resolves the secret files only if an advertised listener's name ends in `SSL`, and the trust store only with
 /// `ssl.client.auth`. Headwater uses every file that exists. A missing file is an error if the image would need it and the setting has no

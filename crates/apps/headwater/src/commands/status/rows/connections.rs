@@ -1,4 +1,4 @@
-//! `clients`: connections by listener.
+//! The `clients` row of `headwater status`, which shows the connections of each listener.
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};

@@ -1,4 +1,4 @@
-//! `disk`: the log directories.
+//! The `disk` section of `headwater status`, which reports on the log directories.
 
 use headwater_health::Directory;
 

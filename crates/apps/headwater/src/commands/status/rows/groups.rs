@@ -10,7 +10,8 @@ use crate::commands::status::paint::Paint;
 use crate::commands::status::text::{duration, number};
 use headwater_health::Samples;
 
-/// The longest group name that fits on a line with its figures.
+/// The maximum number of characters of a group id that `headwater status` prints. Longer ids are truncated to fit on one line with the
+/// group's statistics.
 const LONGEST_NAME: usize = 32;
 
 pub const ROW: Row = Row { read, lines, fields, findings };
@@ -81,7 +82,7 @@ fn groups(metrics: &Metrics<'_>) -> Option<Groups> {
     })
 }
 
-/// The group, named by `label`, with the largest positive sum of a metric.
+/// Sums a metric per group, and returns the group with the largest positive sum. `label` is the metric label that holds the group id.
 fn largest<'a>(samples: &'a Samples, metric: &str, label: &str) -> Option<(&'a str, f64)> {
     let mut groups: BTreeMap<&str, f64> = BTreeMap::new();
     for (labels, records) in samples.of(metric) {
@@ -109,7 +110,8 @@ fn with_failed_dead_letters(samples: &Samples) -> BTreeSet<String> {
         .collect()
 }
 
-/// Reports blocked dead letters as a warning only, because restarting the node would not help.
+/// Reports each share group that cannot write to its dead-letter topic. This is only a warning, because restarting the node would not
+/// help.
 fn findings(health: &Health) -> Vec<(Severity, String)> {
     let blocked = health.groups.iter().flat_map(|groups| &groups.blocked);
     let text = |group: &str| {

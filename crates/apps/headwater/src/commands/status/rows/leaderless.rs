@@ -1,4 +1,4 @@
-//! `no leader`: why partitions have no leader, and which brokers they wait for.
+//! The `no leader` section of `headwater status`: why partitions have no leader, and which brokers they are waiting for.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::commands::status::paint::{Paint, Style};
 
 pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
 
-/// The maximum number of causes on the screen.
+/// The maximum number of causes of leaderless partitions that `headwater status` prints.
 const MAX_SHOWN: usize = 5;
 
 #[derive(Debug, Default)]

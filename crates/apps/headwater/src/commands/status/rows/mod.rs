@@ -53,7 +53,7 @@ pub const ROWS: &[Row] = &[
     services::ROW,
 ];
 
-/// A line that starts with a heading. An empty heading keeps the indentation.
+/// Formats a status line as a heading followed by text. With an empty heading, the text is still indented to the same column.
 fn line(paint: Paint, title: &str, text: &str) -> String {
     format!("  {} {text}", paint.text(Style::Title, format!("{title:<9}"))).trim_end().to_owned()
 }

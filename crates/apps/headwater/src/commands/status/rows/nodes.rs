@@ -66,7 +66,8 @@ impl Nodes {
         }
     }
 
-    /// Whether three or more brokers still have the `min.insync.replicas` of a single node, which `cluster grow` raises last.
+    /// Whether `headwater cluster grow` seems unfinished: the cluster has three or more brokers but still has `min.insync.replicas=1`,
+    /// which that command raises as its last step.
     fn is_growth_unfinished(&self) -> bool {
         let view = &self.view;
         let can_grow = view.leader.is_some() && !view.has_static_voters() && view.brokers().len() >= VOTERS;

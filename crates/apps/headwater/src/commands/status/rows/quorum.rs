@@ -1,4 +1,4 @@
-//! `quorum`: the leader of the metadata quorum.
+//! The `quorum` row of `headwater status`, which shows the leader of the metadata quorum.
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};

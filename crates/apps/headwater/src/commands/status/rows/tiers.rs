@@ -1,4 +1,5 @@
-//! `tiered`: the sizes and problems of tiered partitions. Without any, the row has no line and no JSON field.
+//! The `tiered` line of `headwater status`: the sizes and problems of tiered partitions. If there are no such partitions, the line and
+//! its JSON field are omitted.
 //!
 //! With `--allow-damage` the problems are warnings, because restarting a node does not repair its object store.
 

@@ -1,4 +1,4 @@
-//! `open`: open transactions, and those that block `read_committed` consumers.
+//! The `open` row of `headwater status`: reports open transactions, and those that block `read_committed` consumers.
 
 use super::{Row, line, things};
 use crate::commands::status::health::{Health, Severity};
@@ -18,7 +18,7 @@ pub struct Transactions {
     pub open: u64,
     /// Partitions with a transaction that is older than the maximum transaction timeout.
     pub late: u64,
-    /// The blocked partitions, the longest wait first.
+    /// The partitions in which an open transaction blocks `read_committed` consumers, the longest-blocked first.
     pub held_back: Vec<HeldBack>,
 }
 

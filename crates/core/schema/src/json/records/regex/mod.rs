@@ -1,5 +1,5 @@
-//! The regular expressions of ECMA-262, matched within a [`Budget`]: by backtracking, which is fastest for most
-//! patterns, and in linear time where that takes long.
+//! Matches ECMA-262 regular expressions within a work [`Budget`]. It uses backtracking, which is fastest for most patterns, and switches
+//! to a linear-time algorithm if that takes too long.
 //!
 //! The `regex` crate is not used because it lacks lookaround, which real schemas need, and cannot interrupt a search, whose time is
 //! proportional to pattern size times text size, both user-supplied. This engine charges every step to a work budget.
@@ -11,7 +11,7 @@ mod parse;
 use crate::limits::{Budget, Exhausted};
 use class::Class;
 
-/// The most alternatives and saved positions that a match may have pending.
+/// The maximum size of the regex matcher's backtracking stack, which holds untried alternatives and saved positions.
 const MAX_PENDING: usize = 1 << 20;
 /// The number of backtracking steps, per input byte and regex instruction, after which matching switches to the linear-time matcher.
 const BACKTRACKING_STEPS: usize = 4;
@@ -119,7 +119,7 @@ impl Matcher<'_> {
         Ok(false)
     }
 
-    /// The next character in a direction, and the position beyond it.
+    /// Reads one character forward or backward from `position`, and returns it with the new position.
     fn step(&self, position: usize, is_backward: bool) -> Option<(char, usize)> {
         if is_backward {
             self.text[..position].chars().next_back().map(|c| (c, position - c.len_utf8()))
@@ -128,7 +128,8 @@ impl Matcher<'_> {
         }
     }
 
-    /// Runs from an instruction to its `Match`. It recurses only for lookaround, whose nesting the parser limits.
+    /// Executes the compiled regular expression from instruction `at`, and returns whether it matches at `position`. It recurses only for
+    /// lookaround, whose nesting the parser limits.
     fn run(&mut self, mut at: usize, mut position: usize, is_backward: bool) -> Result<bool, Exhausted> {
         let floor = self.pending.len();
         while self.regex.program[at] != Instruction::Match {
@@ -161,8 +162,8 @@ impl Matcher<'_> {
         None
     }
 
-    /// Adds a backtracking point that shortens the repetition ending at `position` by one character, unless that is its `last` possible
-    /// end.
+    /// Adds a backtracking point that retries a greedy repetition, which now ends at `position`, with one character fewer. Does nothing
+    /// if `position` equals `last`, the end of the shortest allowed match.
     fn retry_shorter(&mut self, at: usize, position: usize, last: usize, is_backward: bool) {
         if let Some((_, position)) = self.step(position, !is_backward).filter(|_| position != last) {
             self.pending.push(Pending::Retry { at, position, last });

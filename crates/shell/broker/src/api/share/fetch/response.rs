@@ -1,4 +1,4 @@
-//! The response to a ShareFetch. Large ranges of the log stay in their files and leave by `sendfile`.
+//! Builds ShareFetch responses. Large ranges of record batches are sent directly from the segment files with `sendfile`.
 
 use std::collections::BTreeMap;
 

@@ -110,7 +110,7 @@ impl Queue {
         assert_eq!(self.admin.ask(9, &request).await.responses[0].partition_responses[0].error_code, 0);
     }
 
-    /// Appends one record in a transaction, and its marker.
+    /// Produces one record in a transaction, and then commits or aborts the transaction.
     pub(super) async fn transact(&self, id: &str, committed: bool) {
         self.admin.ask(3, &message!(FindCoordinatorRequest { key: id.to_owned(), key_type: 1 })).await;
         let transactional_id = Some(id.to_owned());
@@ -133,7 +133,7 @@ impl Queue {
         self.sleep(1_000).await;
     }
 
-    /// Maps each record of a topic with `read`.
+    /// Reads the records of a topic's partition 0, and converts each with `read`.
     pub(super) fn log<T>(&self, topic: &str, read: impl Fn(Record<'_>) -> T) -> Vec<T> {
         match self.broker.partition(topic, 0).expect("the topic exists").copy_from(
             Offset::ZERO,
@@ -149,7 +149,7 @@ impl Queue {
         self.broker.runtime.sleep(Duration::from_millis(ms)).await;
     }
 
-    /// A member with a connection of its own, which closes when it is dropped.
+    /// Creates a share group member with its own connection, which closes when the member is dropped.
     pub(super) fn consumer(&self, member: &'static str) -> Consumer {
         let client = Client::new(&self.broker, Scope::Broker, Authorizer::AllowAll);
         Consumer { client, member, topic_id: self.topic_id, epoch: 0 }
@@ -199,7 +199,7 @@ impl Consumer {
         response.responses.into_iter().flat_map(|topic| topic.partitions).next().unwrap_or_default()
     }
 
-    /// Each acquired offset with its delivery count.
+    /// Sends a ShareFetch request, and returns each acquired offset with its delivery count.
     pub(super) async fn fetch(&mut self, max_wait_ms: i32) -> Vec<(i64, i16)> {
         let data = self.fetch_data(max_wait_ms).await;
         assert_eq!(data.error_code, 0);

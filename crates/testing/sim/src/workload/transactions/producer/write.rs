@@ -67,7 +67,8 @@ impl Producer {
         Ok(())
     }
 
-    /// Aborts with records in flight. Their sequences are then unknown, so the producer must reinitialize.
+    /// Aborts the transaction while records are still in flight. The next sequence numbers are then unknown, so the producer must
+    /// reinitialize.
     async fn give_up(&mut self, number: u32) -> Result<(), Ended> {
         self.end(number, false).await?;
         Err(Ended::Gone)
