@@ -3,6 +3,7 @@
 use headwater_schema::{JsonObject, JsonValue};
 
 use super::registry::Expansion;
+use crate::limits::MAX_TYPE_DEPTH;
 use crate::types::{Field, Type};
 
 const CONNECT_TYPES: &str = "org.apache.kafka.connect.data.";
@@ -11,12 +12,8 @@ const CONNECT_TYPES: &str = "org.apache.kafka.connect.data.";
 /// that holds the JSON.
 pub(super) fn to_type(root: &JsonValue, schema: &JsonValue, expansion: &mut Expansion) -> Option<Type> {
     expansion.expand(std::ptr::from_ref(schema).addr(), |expansion| {
-        if let Some(path) = text(schema, "$ref").strip_prefix('#') {
-            return to_type(root, path.split('/').skip(1).fold(root, member), expansion);
-        }
-        let branches = ["oneOf", "anyOf", "allOf"].iter().flat_map(|keyword| items(schema, keyword));
-        if let [only] = branches.filter(|branch| text(branch, "type") != "null").collect::<Vec<_>>()[..] {
-            return to_type(root, only, expansion);
+        if let Some(target) = alias_of(root, schema) {
+            return to_type(root, target, expansion);
         }
         let names: Vec<&str> = items(schema, "type")
             .iter()
@@ -24,9 +21,8 @@ pub(super) fn to_type(root: &JsonValue, schema: &JsonValue, expansion: &mut Expa
             .filter(|name| *name != "null")
             .collect();
         let name = if let [only] = names[..] { only } else { text(schema, "type") };
-        let logical = text(schema, "title").strip_prefix(CONNECT_TYPES).unwrap_or_default();
         let properties = member(schema, "properties").as_object();
-        Some(match (name, logical, text(schema, "connect.type")) {
+        Some(match (name, logical_type(schema), text(schema, "connect.type")) {
             (_, "Date", _) => Type::Date,
             (_, "Time", _) => Type::Time,
             (_, "Timestamp", _) => Type::Timestamp,
@@ -63,8 +59,35 @@ pub(super) fn to_type(root: &JsonValue, schema: &JsonValue, expansion: &mut Expa
     })
 }
 
+/// The target of a local `$ref`, or the only non-null branch of a union. `None` for any other schema.
+fn alias_of<'a>(root: &'a JsonValue, schema: &'a JsonValue) -> Option<&'a JsonValue> {
+    if let Some(path) = text(schema, "$ref").strip_prefix('#') {
+        return Some(path.split('/').skip(1).fold(root, member));
+    }
+    let branches = ["oneOf", "anyOf", "allOf"].iter().flat_map(|keyword| items(schema, keyword));
+    let mut branches = branches.filter(|branch| text(branch, "type") != "null");
+    branches.next().filter(|_| branches.next().is_none())
+}
+
+/// Follows references and nullable unions. The number of steps is limited, because references can form a cycle.
+pub(super) fn resolve<'a>(root: &'a JsonValue, schema: &'a JsonValue) -> &'a JsonValue {
+    let aliases = std::iter::successors(Some(schema), |schema| alias_of(root, schema));
+    aliases.take(3 * MAX_TYPE_DEPTH).last().unwrap_or(schema)
+}
+
+fn logical_type(schema: &JsonValue) -> &str {
+    text(schema, "title").strip_prefix(CONNECT_TYPES).unwrap_or_default()
+}
+
+/// The scale of a schema of Kafka Connect's type Decimal. `None` for any other schema.
+pub(super) fn decimal_scale(schema: &JsonValue) -> Option<i64> {
+    let parameters = member(schema, "connect.parameters");
+    let scale = member(parameters, "scale").as_integer().or_else(|| text(parameters, "scale").parse().ok());
+    scale.filter(|_| logical_type(schema) == "Decimal")
+}
+
 /// The member of an object, or JSON null if there is none.
-fn member<'a>(object: &'a JsonValue, name: &str) -> &'a JsonValue {
+pub(super) fn member<'a>(object: &'a JsonValue, name: &str) -> &'a JsonValue {
     object.as_object().and_then(|object| object.get(name)).unwrap_or(&JsonValue::Null)
 }
 

@@ -7,6 +7,7 @@ mod avro;
 pub(crate) mod delimited;
 pub(crate) mod internal;
 pub(crate) mod json;
+pub(crate) mod json_decimals;
 pub(crate) mod json_object;
 mod json_schema;
 pub(crate) mod kafka;

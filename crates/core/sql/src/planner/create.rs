@@ -159,7 +159,9 @@ impl Planner<'_> {
             fields = infer::columns(ty, unwrapped, infer::sole_name(part)).map_err(Error::new)?;
         }
         if fields.is_empty() && part == Part::Value && (needs_latest || source.columns.is_empty()) {
-            let reason = if needs_latest {
+            let reason = if needs_latest && latest.is_some() {
+                format!(", and no field in the schema of {subject} has a SQL type")
+            } else if needs_latest {
                 format!(", and the registry has no subject {subject}")
             } else {
                 String::new()

@@ -8,6 +8,7 @@ use headwater_topology::{self as topology, FormatError, Part};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
 use crate::format::json::{self, Fields, Fit, Seed};
+use crate::format::json_decimals::{self, has_decimal};
 use crate::format::json_object::ObjectReader;
 use crate::format::registry::Model;
 use crate::format::{
@@ -31,6 +32,8 @@ pub(crate) struct RowReader {
     fit: Fit,
     /// The fast path for flat JSON objects.
     object_reader: Option<ObjectReader>,
+    /// Whether the format is JSON_SR and a column has a DECIMAL, which a record may have as base64.
+    needs_json_schema: bool,
 }
 
 /// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the index of its message type. `None` for
@@ -51,6 +54,7 @@ impl RowReader {
             host: host.clone(),
             wanted: Vec::new(),
             object_reader: None,
+            needs_json_schema: spec.format == Format::JsonSr && columns.iter().any(|it| has_decimal(&it.ty)),
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -94,7 +98,8 @@ impl RowReader {
                 let mut row = Row::with_capacity(self.capacity);
                 delimited::read(bytes, &self.columns, self.spec.delimiter, &mut row).map(|()| row)
             }
-            // Strip the schema id prefix and parse plain JSON, because a JSON_SR record can be read without its schema.
+            Format::JsonSr if self.needs_json_schema => return self.read_json_with_schema(field, bytes),
+            // Strip the schema id prefix and parse plain JSON, because only decimals need the schema of a JSON_SR record.
             Format::Json | Format::JsonSr => self.read_json(without_prefix(bytes)),
             _ => match self.own_schema.as_ref().map(|(schema, id)| (&schema.0, *id)) {
                 Some((Model::Protobuf(layout, _), id)) => {
@@ -115,6 +120,7 @@ impl RowReader {
         row: &mut Row,
     ) -> Result<(), FormatError> {
         if let Some(reader) = &self.object_reader
+            && !self.needs_json_schema
             && !self.spec.unwrapped
             && !self.columns.is_empty()
             && let Ok(text) = std::str::from_utf8(without_prefix(bytes))
@@ -157,6 +163,20 @@ impl RowReader {
             .map_or_else(|| json::read(text, object), Ok)
     }
 
+    /// Reads a JSON_SR record that may have base64 decimals. A record without a known schema is read as plain JSON.
+    fn read_json_with_schema(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
+        let frame = Frame::read(id_header(field), bytes).ok();
+        let schema = frame.map(|frame| self.host.schema(&subject(field.topic, field.part), frame.id));
+        let schema = schema.transpose().map_err(FormatError::Unavailable)?.flatten();
+        let json = match schema.as_ref().map(|schema| &schema.0) {
+            Some(Model::Json(schema)) => {
+                json_decimals::to_numbers(without_prefix(bytes), schema, &self.record_type)
+            }
+            _ => without_prefix(bytes).into(),
+        };
+        self.read_json(&json).map_err(FormatError::from)
+    }
+
     fn read_framed(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
         let invalid = |error: &dyn std::fmt::Display| FormatError::Invalid(error.to_string());
         let header = id_header(field);
@@ -181,7 +201,9 @@ impl RowReader {
                     .expect("the layout has the codec's messages");
                 layout.read(id, payload, &self.columns, &self.wanted, 0)
             }
-            Model::Json(_) => self.read_json(without_prefix(bytes)),
+            Model::Json(schema) => {
+                self.read_json(&json_decimals::to_numbers(without_prefix(bytes), schema, &self.record_type))
+            }
         };
         row.map_err(FormatError::from)
     }

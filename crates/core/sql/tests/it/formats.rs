@@ -171,3 +171,48 @@ fn value_errors_have_a_kind_and_keep_their_source() {
     assert_eq!(overflow.kind(), ValueErrorKind::OutOfRange);
     assert_eq!(overflow.to_string(), "100 does not fit into DECIMAL(2, 0).");
 }
+
+/// Creates a session whose topic `t` has one record with this schema and payload.
+fn with_record(schema: &str, payload: &[u8]) -> Session {
+    let mut session = Session::new();
+    session.run(&format!("schema t-value {}", schema.replace('\n', " ")));
+    let (id, codec) = codec(&session, "t-value");
+    let value = Some([&codec.prefix(id)[..], payload].concat());
+    session
+        .world
+        .produce("t", RawRecord { key: None, value, timestamp: 0, headers: Vec::new() })
+        .expect("no query");
+    session
+}
+
+#[test]
+fn protobuf_defaults_in_maps_and_repeated_occurrences_follow_the_encoding_rules() {
+    let schema = "PROTOBUF syntax = 'proto3'; message R { map<string, int32> m = 1; oneof o { int32 n = 2; P q = 3; } P p = 4;
+        message P { int32 x = 1; int32 y = 2; } }";
+    for (payload, row) in [
+        (&b"\x0a\x00\x0a\x03\x0a\x01a"[..], r#"{"":0,"a":0} | null | null | null"#),
+        (b"\x1a\x02\x08\x01\x10\x05", "{} | 5 | null | null"),
+        (b"\x1a\x02\x08\x01\x10\x05\x1a\x02\x10\x02", r#"{} | null | {"X":0,"Y":2} | null"#),
+        (b"\x22\x02\x08\x01\x22\x02\x10\x02", r#"{} | null | null | {"X":1,"Y":2}"#),
+    ] {
+        assert_eq!(with_record(schema, payload).run("SELECT * FROM t;")[1..], [row]);
+    }
+}
+
+#[test]
+fn base64_decimals_are_read_with_the_scale_of_their_schema() {
+    let decimal = r#"{"oneOf":[{"type":"null"},{"type":"number","title":"org.apache.kafka.connect.data.Decimal","connect.type":"bytes",
+        "connect.parameters":{"scale":"3","connect.decimal.precision":"12"}}]}"#;
+    let schema = r#"JSON {"type":"object","properties":{"a":@,"b":{"type":"array","items":@},
+        "c":{"type":"object","additionalProperties":@},"d":{"type":"string"}}}"#;
+    let record = br#"{"d":"1234","b":["1234",1.5,"2.5",null],"c":{"k":"/w=="},"a":"AI8="}"#;
+    let mut session = with_record(&schema.replace('@', decimal), record);
+    assert_eq!(
+        session.run("SELECT * FROM t;")[1..],
+        [r#"0.143 | [-2658.824,1.500,2.500,null] | {"k":-0.001} | "1234""#]
+    );
+    session.run(
+        "CREATE STREAM s (a DECIMAL(9, 5), d DECIMAL(6, 1)) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON_SR');",
+    );
+    assert_eq!(session.run("SELECT * FROM s;")[1..], ["0.14300 | 1234.0"]);
+}

@@ -1,5 +1,6 @@
 //! Decodes Protobuf records into SQL values.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use headwater_schema::binary::protobuf::{Occurrence, Raw, Reader, WireType};
@@ -51,13 +52,38 @@ impl Layout {
         let declared = &self.messages[id].0.fields;
         let depth = Input::deeper(depth)?;
         let mut reader = Reader::new(bytes, Strictness::Lenient);
+        // Protobuf merges the occurrences of a singular message field, which is the same as decoding their concatenation.
+        let mut messages: Vec<(usize, Cow<'_, [u8]>)> = Vec::new();
         while let Some(occurrence) = reader.next_field()? {
-            if let Ok(position) = declared.binary_search_by_key(&occurrence.number, |field| field.number)
-                && let Some((index, ty)) = targets[position]
+            let Ok(position) = declared.binary_search_by_key(&occurrence.number, |field| field.number) else {
+                continue;
+            };
+            let field = &declared[position];
+            for (other, (index, _)) in
+                oneof_siblings(declared, position).filter_map(|it| Some((it, targets[it]?)))
             {
-                let field = &declared[position];
+                row[index] = Value::Null;
+                messages.retain(|(known, _)| *known != other);
+            }
+            let Some((index, ty)) = targets[position] else { continue };
+            if let (
+                ProtobufLabel::Optional,
+                ProtobufType::Message(_),
+                WireType::Delimited | WireType::StartGroup,
+            ) = (field.label, &field.field_type, occurrence.wire_type)
+            {
+                match messages.iter_mut().find(|(known, _)| *known == position) {
+                    Some((_, bytes)) => bytes.to_mut().extend_from_slice(occurrence.value.bytes),
+                    None => messages.push((position, occurrence.value.bytes.into())),
+                }
+            } else {
                 self.merge(field, occurrence, ty, &mut row[index], depth).map_err(in_field(&field.name))?;
             }
+        }
+        for (position, bytes) in messages {
+            let (field, Some((index, ty))) = (&declared[position], targets[position]) else { continue };
+            let raw = Raw { bytes: &bytes, ..Raw::default() };
+            row[index] = self.single(&field.field_type, raw, ty, depth).map_err(in_field(&field.name))?;
         }
         for (field, (index, ty)) in
             declared.iter().zip(targets).filter_map(|(field, target)| Some((field, (*target)?)))
@@ -101,15 +127,7 @@ impl Layout {
             (ProtobufType::Message(id), Type::Map(key_type, value_type), Value::Map(entries))
                 if self.messages[*id].1 == Role::Entry =>
             {
-                let mut entry = [Value::Null, Value::Null];
-                self.read_into(
-                    *id,
-                    raw.bytes,
-                    &[Some((0, key_type)), Some((1, value_type))],
-                    &mut entry,
-                    depth,
-                )?;
-                let [key, value] = entry;
+                let [key, value] = self.entry(*id, field.label, raw.bytes, [key_type, value_type], depth)?;
                 Arc::make_mut(entries).insert(key, value);
             }
             (_, Type::Array(item), Value::Array(items)) if is_packed => {
@@ -124,6 +142,29 @@ impl Layout {
             _ => return Err(mismatch("a repeated field", ty)),
         }
         Ok(())
+    }
+
+    /// Decodes the key and value of a map entry. In a `map` field an omitted scalar has its default value. In a repeated entry message,
+    /// as Kafka Connect writes maps, an omitted optional field is NULL.
+    fn entry(
+        &self,
+        id: usize,
+        label: ProtobufLabel,
+        bytes: &[u8],
+        types: [&Type; 2],
+        depth: usize,
+    ) -> Result<[Value; 2], ValueError> {
+        let mut entry = [Value::Null, Value::Null];
+        self.read_into(id, bytes, &[Some((0, types[0])), Some((1, types[1]))], &mut entry, depth)?;
+        for ((value, ty), field) in entry.iter_mut().zip(types).zip(&self.messages[id].0.fields) {
+            if label == ProtobufLabel::Map
+                && value.is_null()
+                && !matches!(field.field_type, ProtobufType::Message(_))
+            {
+                *value = self.single(&field.field_type, Raw::default(), ty, depth)?;
+            }
+        }
+        Ok(entry)
     }
 
     fn single(&self, own: &ProtobufType, Raw { bits, bytes }: Raw<'_>, ty: &Type, depth: usize) -> Outcome {
@@ -184,4 +225,11 @@ impl Layout {
         };
         adapt(value, ty)
     }
+}
+
+/// The positions of the other fields in the oneof of the field at `position`.
+fn oneof_siblings(fields: &[ProtobufField], position: usize) -> impl Iterator<Item = usize> {
+    let oneof = |at: usize| fields[at].oneof.as_ref().map(|(index, _)| *index);
+    let candidates = 0..oneof(position).map_or(0, |_| fields.len());
+    candidates.filter(move |other| *other != position && oneof(*other) == oneof(position))
 }
