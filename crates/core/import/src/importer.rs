@@ -138,11 +138,10 @@ impl Importer {
             }
             Some(Format::Csv) if !is_blank || self.rows.is_some() => {
                 let rows = self.rows.get_or_insert_with(|| csv::Rows::new(line));
+                let completed = rows.push(number, line)?;
                 let delimiter = rows.delimiter;
                 self.items.extend(
-                    rows.push(number, line)?
-                        .into_iter()
-                        .map(|(number, cells)| (number, Item::Row { cells, delimiter })),
+                    completed.into_iter().map(|(number, cells)| (number, Item::Row { cells, delimiter })),
                 );
             }
             Some(Format::Lines) if !is_blank => {

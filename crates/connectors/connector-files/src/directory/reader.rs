@@ -134,11 +134,13 @@ impl Reader<'_> {
                 FileFormat::Auto => is_json(self.name, line),
                 format => format == FileFormat::JsonLines,
             };
-            let mut rows = Box::new(Rows::new(separator.unwrap_or_else(|| detect_delimiter(line))));
+            let guess = detect_delimiter(line);
             text.seek(before.0, before.1).map_err(failed)?;
             if is_json {
                 return Ok(Some(Format::JsonLines));
             }
+            let separator = separator.map_or_else(|| header_delimiter(text, guess), Ok).map_err(failed)?;
+            let mut rows = Box::new(Rows::new(separator));
             let Some(names) = rows.next(text).map_err(failed)? else { return Ok(None) };
             let header = names.and_then(|names| Header::new(&names, before.1 + 1, shared_schema));
             return Ok(Some(Format::Csv(
@@ -159,6 +161,20 @@ impl Reader<'_> {
         };
         Ok(Some(Record::new(Arc::clone(&self.settings.topic), key, value)))
     }
+}
+
+/// Detects the delimiter in all lines of the header row, and returns to the start of that row. `guess` is from its first line.
+fn header_delimiter(text: &mut TextFile<'_>, guess: u8) -> io::Result<u8> {
+    let start = place(text);
+    Rows::new(guess).next(text)?;
+    let last_line = text.line_number;
+    text.seek(start.position, start.lines)?;
+    let mut header = String::new();
+    for _ in start.lines..last_line {
+        header += text.next()?.unwrap_or_default();
+    }
+    text.seek(start.position, start.lines)?;
+    Ok(detect_delimiter(&header))
 }
 
 fn place(text: &TextFile<'_>) -> Place {

@@ -131,7 +131,7 @@ impl Scanner {
             batch.offsets.set(partition.clone(), rows.cursor.to_offset());
             self.offsets.set(partition, rows.cursor.to_offset());
         } else if upload == Upload::Finished || stored.next.position == metadata.len() {
-            tracing::debug!(file = name, lines = stored.next.lines, "read a file to its end");
+            tracing::info!(file = name, lines = stored.next.lines, "read a file to its end");
             self.finished.insert(name.to_owned(), stamp);
         } else if upload == Upload::Idle {
             let description =

@@ -84,8 +84,9 @@ async fn read(name: &str, bytes: &[u8], more: &[(&str, &str)]) -> Vec<String> {
 #[tokio::test]
 async fn csv_is_read_as_people_save_it() {
     let plain = "id,name\n007,\"Zoë, 5€\"\n8,\n";
-    let files: [&[u8]; 9] = [
+    let files: [&[u8]; 10] = [
         plain.as_bytes(),
+        "\"id\n\";\"\nname\"\n007;Zoë, 5€\n8;\n".as_bytes(),
         &utf16(&format!("\u{feff}{plain}")),
         b"id,name\r\n007,\"Zo\xeb, 5\x80\"\r\n8,",
         "\u{feff}id;name\r007;Zoë, 5€\r8;\r".as_bytes(),
