@@ -71,7 +71,7 @@ fn has_differing_escape(pattern: &str) -> bool {
 }
 
 /// Whether a translated pattern has look-around or a numbered backreference.
-pub fn needs_backtracking(pattern: &str) -> bool {
+fn needs_backtracking(pattern: &str) -> bool {
     Parser::new()
         .parse(pattern)
         .is_err_and(|error| matches!(error.kind(), UnsupportedLookAround | UnsupportedBackreference))

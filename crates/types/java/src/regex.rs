@@ -23,6 +23,17 @@ pub enum Ascii {
 /// Translates a Java pattern for the `regex` crate. Syntax errors are left for that crate to report.
 #[must_use]
 pub fn translate(pattern: &str, ascii: Ascii) -> String {
+    // Java's flag `U` selects Unicode classes, but in the `regex` crate it makes all quantifiers lazy.
+    let flags = pattern.strip_prefix("(?").and_then(|rest| rest.split_once(')'));
+    match flags.filter(|(flags, _)| flags.contains('U') && flags.bytes().all(|it| it.is_ascii_alphabetic())) {
+        Some((flags, rest)) => {
+            format!("(?u{}){}", flags.replace(['U', 'u'], ""), translate_escapes(rest, Ascii::Nothing))
+        }
+        None => translate_escapes(pattern, ascii),
+    }
+}
+
+fn translate_escapes(pattern: &str, ascii: Ascii) -> String {
     let mut result = String::new();
     let mut rest = pattern;
     while let Some((before, after)) = rest.split_once('\\') {
@@ -79,6 +90,8 @@ mod tests {
             (r"\w\Q.*\E\<\\d", Ascii::Nothing, r"\w\.\*\x{3c}\\d"),
             (r"\D\p{Alpha}\p{L}\b", Ascii::Classes, r"[^[:digit:]][[:alpha:]]\p{L}\b"),
             (r"\b\Q(", Ascii::ClassesAndBoundaries, r"(?-u:\b)\("),
+            (r"(?iU)\w+", Ascii::Classes, r"(?ui)\w+"),
+            (r"(?:US)\d", Ascii::Classes, "(?:US)[[:digit:]]"),
             ("a\\", Ascii::Classes, "a\\"),
         ] {
             assert_eq!(translate(pattern, ascii), expected);

@@ -7,15 +7,11 @@ use headwater_java_regex::{LimitError, Regex};
 const MAX_PROGRAM_BYTES: usize = 10 << 20;
 
 /// Translates a Java regular expression for the `regex` crate. Unlike in Java, `\w` matches all Unicode letters; existing table and
-/// column lists rely on that. A pattern with look-around keeps Java's ASCII character classes, because Unicode classes would exceed the
-/// backtracking engine's size limit.
+/// column lists rely on that. A pattern that does not compile that way, such as `[\w-.]` or one with look-around, has Java's ASCII classes.
 fn translated(pattern: &str) -> String {
     let unicode = translate(pattern, Ascii::Nothing);
-    if headwater_java_regex::needs_backtracking(&unicode) {
-        translate(pattern, Ascii::Classes)
-    } else {
-        unicode
-    }
+    let ascii = translate(pattern, Ascii::Classes);
+    if unicode == ascii || regex::Regex::new(&unicode).is_ok() { unicode } else { ascii }
 }
 
 fn compile(pattern: &str) -> Result<Regex, String> {
@@ -131,6 +127,15 @@ fn template(regex: &Regex, replacement: &str) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn classes_that_exist_only_in_ascii_are_accepted() {
+        for pattern in [r"[\w-.]+", r"\p{Alnum}+", r"\p{XDigit}+", r"\w{1,249}"] {
+            let regex = full_match_regex(pattern).expect(pattern);
+            assert!(regex.is_match("a1") && !regex.is_match("a 1"), "{pattern}");
+        }
+        assert!(full_match_regex(r"\w+").is_ok_and(|regex| regex.is_match("Köln")));
+    }
 
     #[test]
     fn a_search_pattern_and_its_replacement_have_the_syntax_of_java() {
