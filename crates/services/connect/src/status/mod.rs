@@ -106,6 +106,7 @@ impl LiveStatus {
         };
         let mut live = self.lock();
         let cause = live.secrets.scrub(&cause);
+        let _span = self.subject.span().entered();
         tracing::error!(subject = %self.subject, cause, "failed; it stays so until it is restarted");
         (live.state, live.trace, live.retrying) = (RunState::Failed, Some(cause), None);
         self.changed.notify_one();
@@ -117,6 +118,7 @@ impl LiveStatus {
         let mut warnings: Vec<_> =
             report.warnings.iter().map(|warning| live.secrets.scrub(warning)).collect();
         for warning in self.context.take_unlogged_warnings() {
+            let _span = self.subject.span().entered();
             tracing::warn!(subject = %self.subject, "{}", live.secrets.scrub(&warning));
         }
         if live.awaits_config && live.state == RunState::Paused {

@@ -18,6 +18,14 @@ pub(crate) enum Subject {
 }
 
 impl Subject {
+    /// A span that adds the connector's name, and a task's number, to log lines.
+    pub(crate) fn span(&self) -> tracing::Span {
+        match self {
+            Self::Connector(name) => tracing::error_span!("connector", connector = %name),
+            Self::Task(id) => tracing::error_span!("task", connector = %id.connector, task = id.task),
+        }
+    }
+
     pub(crate) fn key(&self) -> String {
         match self {
             Self::Connector(name) => format!("status-connector-{name}"),
