@@ -29,7 +29,7 @@ fn a_key_with_a_password_is_opened_by_it() {
     for locked in [LOCKED, LOCKED_BY_3DES] {
         assert_eq!(of(V1, locked, Some("key-secret")), Ok(vec!["CN=localhost".to_owned()]));
         let said = of(V1, locked, Some("wrong")).expect_err("another password");
-        assert!(said.contains("its password is another one"), "{said}");
+        assert!(said.contains("its password is wrong"), "{said}");
         assert!(of(V1, locked, None).is_err_and(|said| said.contains("set ssl.key.password")));
     }
 }

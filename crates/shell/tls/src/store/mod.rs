@@ -74,7 +74,7 @@ enum Failed {
 /// Builds the error for a key store, or the part of it named by `what`, that cannot be opened because the password is wrong or the file
 /// is damaged.
 fn wrong_password(what: &str) -> Unusable {
-    unusable(what, &"its password is another one, or the file is damaged")
+    unusable(what, &"its password is wrong, or the file is damaged")
 }
 
 #[cfg(test)]

@@ -49,8 +49,8 @@ fn a_trust_store_has_what_java_trusts() {
 fn unreadable_stores_report_the_reason() {
     let trusted = |bytes: &[u8], password| Authorities::java(bytes, password).expect_err("refused").0;
     for (said, why) in [
-        (shown("keytool.jks", "wrong", None).expect_err("refused"), "key store: its password is another one"),
-        (shown("keytool.p12", "wrong", None).expect_err("refused"), "key store: its password is another one"),
+        (shown("keytool.jks", "wrong", None).expect_err("refused"), "key store: its password is wrong"),
+        (shown("keytool.p12", "wrong", None).expect_err("refused"), "key store: its password is wrong"),
         (shown("keytool.jks", "store-secret", None).expect_err("refused"), "private key node: its password"),
         (shown("trusted.jks", "store-secret", None).expect_err("refused"), "there is no private key in it"),
         (trusted(&store("trusted.p12"), None), "nothing can be read without its password"),
