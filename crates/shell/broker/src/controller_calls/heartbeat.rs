@@ -34,7 +34,8 @@ pub(crate) async fn heartbeat(
         broker_id: broker.node_id.0,
         broker_epoch: broker.broker_epoch(),
         current_metadata_offset: image.provenance.offset.0,
-        want_fence: false,
+        // Request fencing while the metadata is stale, because this broker would not learn that it was elected as a leader.
+        want_fence: broker.quorum.status().is_log_stalled,
         want_shut_down,
         offline_log_dirs: broker.data.offline(),
         cordoned_log_dirs: cordoned,

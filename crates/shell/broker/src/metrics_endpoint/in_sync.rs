@@ -26,6 +26,8 @@ fn missing_in_quorum(status: QuorumStatus, must_vote: bool) -> Option<&'static s
     if status.leader_id.is_none() {
         // Report the node as not in sync while the metadata quorum has no leader, because its metadata may be stale.
         Some("no active controller")
+    } else if status.is_log_stalled {
+        Some("cannot append to the metadata log")
     } else if must_vote && !status.is_voter {
         Some("not a voter yet")
     } else {
@@ -65,6 +67,8 @@ mod tests {
         assert_eq!(missing_in_quorum(observer, false), None);
         assert_eq!(missing_in_quorum(observer, true), Some("not a voter yet"));
         assert_eq!(missing_in_quorum(voter, true), None);
+        let stalled = QuorumStatus { is_log_stalled: true, ..voter };
+        assert_eq!(missing_in_quorum(stalled, true), Some("cannot append to the metadata log"));
         assert_eq!(
             missing_in_quorum(QuorumStatus { leader_id: None, ..voter }, true),
             Some("no active controller")

@@ -16,12 +16,16 @@ use super::error::QuorumError;
 
 /// How much is read at once when the log is loaded, in bytes; a larger batch is read whole.
 const READ_BYTES: u64 = 4 << 20;
+/// After this many failed follower appends in a row, the log is stalled. With the default retry back-off they take about a second.
+const STALLED_AFTER_FAILURES: u32 = 25;
 
 /// The log of the partition `__cluster_metadata-0`, with its snapshots.
 pub(super) struct MetadataLog {
     log: Log,
     /// The usable snapshots from the log's start on, ascending.
     snapshots: Vec<SnapshotInfo>,
+    /// The number of failed follower appends since the log last grew.
+    failed_appends: u32,
 }
 
 impl RaftLog for MetadataLog {
@@ -51,11 +55,15 @@ impl RaftLog for MetadataLog {
     ) -> Result<(), LogFailure> {
         let context =
             AppendContext { leader_epoch, origin: Origin::Replication, transaction_version: -1, now_ms };
-        self.log.append_as_leader(&mut batch, &context).map(drop).map_err(|error| failure(&error))
+        self.log.append_as_leader(&mut batch, &context).map_err(|error| failure(&error))?;
+        self.failed_appends = 0;
+        Ok(())
     }
 
     fn append_as_follower(&mut self, batch: &[u8], now_ms: i64) -> Result<(), LogFailure> {
-        self.log.append_as_follower(batch, now_ms).map(drop).map_err(|error| failure(&error))
+        let appended = self.log.append_as_follower(batch, now_ms);
+        self.failed_appends = if appended.is_ok() { 0 } else { self.failed_appends.saturating_add(1) };
+        appended.map(drop).map_err(|error| failure(&error))
     }
 
     fn truncate_to(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogFailure> {
@@ -93,7 +101,12 @@ impl MetadataLog {
         for line in report.lines() {
             tracing::warn!(partition = METADATA_DIR, what = %line, "log recovered");
         }
-        Ok(Self { log, snapshots: Vec::new() })
+        Ok(Self { log, snapshots: Vec::new(), failed_appends: 0 })
+    }
+
+    /// Whether appending the leader's records keeps failing, as on a disk without any free space.
+    pub(super) fn is_stalled(&self) -> bool {
+        self.failed_appends >= STALLED_AFTER_FAILURES
     }
 
     /// Registers a snapshot on disk that is newer than all others.
@@ -178,6 +191,7 @@ impl MetadataLog {
         now_ms: i64,
     ) -> Result<Vec<SnapshotId>, LogError> {
         self.log.truncate_fully_and_start_at(snapshot.id.end_offset, now_ms)?;
+        self.failed_appends = 0;
         let before = std::mem::replace(&mut self.snapshots, vec![snapshot]);
         Ok(before.iter().map(|info| info.id).filter(|id| *id != snapshot.id).collect())
     }

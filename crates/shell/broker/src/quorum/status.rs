@@ -17,6 +17,8 @@ pub struct QuorumStatus {
     pub is_voter: bool,
     /// This node is the only voter.
     pub is_only_voter: bool,
+    /// Whether this node cannot append to its metadata log, so that its metadata is stale.
+    pub is_log_stalled: bool,
     /// The number of voters.
     pub voters: usize,
     /// The committed level of `kraft.version`. It is Raft state, so metadata images lack it.

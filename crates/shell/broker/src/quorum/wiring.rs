@@ -86,6 +86,7 @@ impl QuorumOutputs {
             is_active,
             is_voter: raft.is_voter(),
             is_only_voter: raft.is_only_voter(),
+            is_log_stalled: raft.log().is_stalled(),
             voters: raft.membership().voters.len(),
             kraft_version: raft.membership_at(raft.high_watermark()).kraft_version.level(),
         };
@@ -98,6 +99,9 @@ impl QuorumOutputs {
             if before.voters > 0 && before.voters != status.voters {
                 let voters: Vec<i32> = raft.membership().voters.ids().map(|id| id.0).collect();
                 tracing::info!(?voters, "the metadata quorum has other voters");
+            }
+            if status.is_log_stalled && !before.is_log_stalled {
+                tracing::error!("cannot append to the metadata log; a broker is fenced until it can");
             }
             self.status.send(status);
         }

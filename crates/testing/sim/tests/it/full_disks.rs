@@ -99,3 +99,17 @@ fn an_active_controller_that_cannot_append_makes_way_for_another() {
     assert!(is_created);
     assert_ne!(three.find(true).unwrap().id(), full.id());
 }
+
+#[test]
+fn a_broker_that_cannot_append_metadata_is_fenced_until_it_can() {
+    let three = ThreeNodes::under_load(1);
+    let full = three.find(false).unwrap();
+    let (path, error) = ("__cluster_metadata-0/0".to_owned(), std::io::ErrorKind::StorageFull);
+    full.disks()[0].inject(Fault { kind: FaultKind::Write, path, after: 0, times: 1_000_000, error });
+    three.create(NewTopic::new("later"));
+    three.until(|it| it.image().is_some_and(|image| image.cluster.broker(full.id()).unwrap().fenced));
+    assert!(three.all_partitions(|partition| partition.has_leader() && partition.leader != full.id()));
+    full.disks()[0].heal();
+    three.until(ThreeNodes::all_in_sync);
+    three.pause_ms();
+}
