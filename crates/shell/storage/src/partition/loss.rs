@@ -57,7 +57,7 @@ impl Partition {
     /// # Errors
     /// This replica is not the leader; OFFSET_OUT_OF_RANGE if the offset before `end` is not damaged; POLICY_VIOLATION, with the
     /// reason in the node's log, if the range cannot be replaced.
-    pub fn accept_loss(&self, end: Offset) -> Result<(), ErrorCode> {
+    pub fn accept_loss(self: &Arc<Self>, end: Offset) -> Result<(), ErrorCode> {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
         self.check_not_moving().map_err(|_| ErrorCode::KafkaStorageError)?;
         let (repair, batches) = {
@@ -69,9 +69,7 @@ impl Partition {
         };
         let failed = |error: LogError| self.read_failed(&error.into());
         let repaired = match batches.map_err(failed)? {
-            Some(batches) => {
-                repair.run(&batches, &mut |change| change(&mut self.state().log)).map_err(failed)?
-            }
+            Some(batches) => self.run_repair(&repair, &batches).map_err(failed)?,
             None => Repaired::Not("the marker of an earlier transaction may be in the range".to_owned()),
         };
         let damage = repair.damage();

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
-use headwater_log::Repaired;
+use headwater_log::{LogError, Repair, Repaired};
 use headwater_records::BatchHeader;
 use headwater_replica::{Evidence, LogEnd, Proof, Tail};
 
@@ -183,7 +183,12 @@ impl Partition {
     ///
     /// # Errors
     /// See [`FollowError`].
-    pub fn repair(&self, epoch: LeaderEpoch, from: Offset, fetched: &[u8]) -> Result<(), FollowError> {
+    pub fn repair(
+        self: &Arc<Self>,
+        epoch: LeaderEpoch,
+        from: Offset,
+        fetched: &[u8],
+    ) -> Result<(), FollowError> {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
         self.check_not_moving()?;
         let repair = {
@@ -191,7 +196,7 @@ impl Partition {
             state.check_follows(self, epoch)?;
             state.log.plan_repair(from).ok_or(FollowError::Outdated)?
         };
-        let repaired = repair.run(fetched, &mut |change| change(&mut self.state().log));
+        let repaired = self.run_repair(&repair, fetched);
         match repaired.map_err(|error| self.disk_failed("a repair", &error))? {
             Repaired::Not(why) => return Err(FollowError::Corrupt(format!("cannot repair the log: {why}"))),
             Repaired::Partly => self.state().handover.repaired(false),
@@ -209,5 +214,19 @@ impl Partition {
         reconciliation.not_before_ms = self.now_ms() + CONTINUE_MS;
         reconciliation.failures = reconciliation.failures.saturating_sub(1);
         Ok(())
+    }
+
+    /// Writes `batches` into a damaged range. They omit the part of the range below the log start offset, so that offset is checkpointed
+    /// first. Otherwise the log could start before an unreported gap after a crash.
+    pub(super) fn run_repair(
+        self: &Arc<Self>,
+        repair: &Repair,
+        batches: &[u8],
+    ) -> Result<Repaired, LogError> {
+        let log_start_offset = self.state().log.log_start_offset();
+        if repair.damage().offsets.start < log_start_offset {
+            self.checkpoint_log_start()?;
+        }
+        repair.run(batches, &mut |change| change(&mut self.state().log))
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, PlantedBug, Uuid};
 use headwater_log::checkpoint::format_partition_metadata;
-use headwater_log::disk::replace_whole;
+use headwater_log::disk::{read_whole, replace_whole};
 use headwater_storage::partition::{FetchBound, ReadRequest};
 
 use crate::lost_logs::{Cluster, RECORDS, with_segments};
@@ -40,4 +40,25 @@ fn a_read_of_a_deleted_segment_starts_its_repair() {
     assert_eq!(leader.read(&request, None).error, ErrorCode::KafkaStorageError);
     assert!(leader.directory().failure().is_none());
     cluster.three.until(|_| cluster.stored_records(3, "many") == RECORDS);
+}
+
+#[test]
+fn a_repair_that_omits_deleted_records_leaves_no_gap_after_a_crash() {
+    let cluster = Cluster::with_settings(&[]);
+    cluster.create("many", &[3, 2, 1], &[("segment.ms", "2000")]);
+    cluster.three.sim.run_for(Duration::from_secs(3));
+    cluster.write("many");
+    cluster.stop(2);
+    cluster.delete_segment(2, "many", 0);
+    assert_eq!(cluster.stored_records(2, "many"), RECORDS);
+    let partition = cluster.replica(3, "many").name.clone();
+    cluster.administer(async move |admin| {
+        assert_eq!(admin.delete_records(vec![(partition, 1)]).await.remove(0).1.unwrap(), 1);
+    });
+    cluster.start(&[2]);
+    cluster.three.until(|_| cluster.stored_records(2, "many") == 2 * RECORDS - 1);
+    cluster.node(2).power_loss();
+    let starts = read_whole(&cluster.node(2).disks()[0], "log-start-offset-checkpoint", u64::MAX).unwrap();
+    let starts = String::from_utf8(starts.unwrap_or_default()).unwrap();
+    assert!(starts.contains("\nmany 0 1\n"), "{starts}");
 }
