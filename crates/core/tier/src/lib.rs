@@ -24,5 +24,5 @@ mod segment;
 pub mod window;
 
 pub use catalog::{Catalog, PartitionSegments, ReplayError};
-pub use remote_log::{RemoteLog, Span, earlier_epochs};
+pub use remote_log::{RemoteLog, Span, corrected_epochs, earlier_epochs};
 pub use segment::{RemoteSegment, SegmentState};

@@ -88,6 +88,26 @@ impl RemoteLog {
     }
 }
 
+/// Finds leader epochs that began earlier than the log's epoch cache says, newest first. The cache is wrong if it was rebuilt while the
+/// segment with a leader change was missing. A remote segment that has a known epoch shares the log's history up to that epoch.
+#[must_use]
+pub fn corrected_epochs(
+    segments: &PartitionSegments,
+    log_start: Offset,
+    known: &[EpochEntry],
+) -> Vec<EpochEntry> {
+    let is_known_too_late = |entry: &EpochEntry| {
+        let at = known.binary_search_by_key(&entry.epoch, |it| it.epoch);
+        at.is_ok_and(|at| known[at].start_offset > entry.start_offset)
+    };
+    let mut corrections = segments.finished().map(|segment| {
+        let ranges = segment.epoch_ranges().rev().filter(|(_, it)| it.end > it.start.max(log_start));
+        let entries = ranges.map(|(epoch, it)| EpochEntry { epoch, start_offset: it.start.max(log_start) });
+        Vec::from_iter(entries.skip_while(|entry| !is_known_too_late(entry)))
+    });
+    corrections.find(|entries| !entries.is_empty()).unwrap_or_default()
+}
+
 /// Recovers from remote segments the leader epochs that precede the log's first known epoch, newest first. If unclean elections left
 /// divergent segments, prefers one that contains a known epoch, and otherwise the highest epoch that reaches the known offsets.
 #[must_use]

@@ -8,7 +8,7 @@ use headwater_log::Uncopied;
 use headwater_runtime::Tick;
 use headwater_runtime::sync::{Notify, lock};
 use headwater_storage::partition::{LogView, ParkedFetch, Partition};
-use headwater_tier::{PartitionSegments, RemoteLog, earlier_epochs};
+use headwater_tier::{PartitionSegments, RemoteLog, corrected_epochs, earlier_epochs};
 
 use crate::context::Context;
 use crate::error::RemoteError;
@@ -104,7 +104,10 @@ impl Replica {
     pub(crate) async fn refresh(&self, context: &Context, max_age: Duration) -> Result<Tiers, RemoteError> {
         let segments = context.metadata.segments(self.partition.id, max_age).await?;
         let mut local = self.view()?;
-        let earlier = earlier_epochs(&segments, &local.offsets, local.epochs.entries());
+        let mut earlier = earlier_epochs(&segments, &local.offsets, local.epochs.entries());
+        if earlier.is_empty() {
+            earlier = corrected_epochs(&segments, local.offsets.start, local.epochs.entries());
+        }
         if !earlier.is_empty() {
             self.partition.restore_remote_epochs(&local, &earlier);
             local = self.view()?;
