@@ -1,5 +1,4 @@
-//! Tests the order of file operations when compacted segments replace old ones, and when startup resumes an interrupted replacement (test
-//! case D16).
+//! D16: the order of file operations when compacted segments replace old ones, and when startup resumes a replacement.
 //!
 //! A disk records its operations in a journal, which is checked against ordering rules. Each rule names the crash outcome that it
 //! prevents. The rules themselves are tested with journals in which one step is moved or omitted.
@@ -177,8 +176,7 @@ impl Watch {
         }
     }
 
-    /// Checks a journal of disk operations against the ordering rules that make a segment swap crash-safe. The error describes the first
-    /// violation and its position.
+    /// Checks a journal of disk operations against the swap's ordering rules, and returns the first violation with its position.
     fn watch(&mut self, journal: &[Event]) -> Result<(), String> {
         for (at, event) in journal.iter().enumerate() {
             self.step(event).map_err(|why| format!("{at}: {event:?}: {why}"))?;
@@ -223,8 +221,7 @@ impl Watch {
         KINDS.into_iter().map(name).filter(|name| self.names.contains(name)).collect()
     }
 
-    /// Finds a file of the segment with base offset `base` whose directory entry is not synced yet, and whose name suffix (such as
-    /// `.swap`) matches one of `stages`.
+    /// Finds a file of the segment at `base` whose name has the suffix of one of `stages` and is not synced yet.
     fn loose_of(&self, base: i64, stages: &[Stage]) -> Option<&String> {
         self.loose.iter().find(|name| {
             parse_file_name(name).is_some_and(|(offset, kind, stage)| {
@@ -442,8 +439,7 @@ fn without(journal: &[Event], at: usize) -> Vec<Event> {
     planted
 }
 
-/// Returns a reordered copy of the recorded disk operations: those at or after index `before` that match `which` are moved up to that
-/// index.
+/// Reorders the recorded disk operations: later ones that match `which` are moved ahead of index `before`.
 fn moved(journal: &[Event], which: impl Fn(&Event) -> bool, before: usize) -> Vec<Event> {
     let (early, late): (Vec<Event>, Vec<Event>) =
         journal[before..].iter().cloned().partition(|event| which(event));
@@ -526,8 +522,7 @@ fn ends(disk: &MemDisk) -> BTreeMap<i64, i64> {
     ends
 }
 
-/// After a crash at any point while compacted segments are swapped in, startup must also perform its file operations in a crash-safe
-/// order, regardless of which changes were unsynced.
+/// After a crash at any point of a segment swap, startup also orders its file operations safely, whatever was left unsynced.
 #[test]
 fn d16_startup_resumes_a_swap_in_a_safe_order() {
     let mut went_on = 0;
@@ -562,8 +557,7 @@ fn d16_startup_resumes_a_swap_in_a_safe_order() {
     assert!(went_on > 10, "{went_on} starts had a replacement to finish");
 }
 
-/// Tests that every key keeps its latest value after two crashes: a kill while compaction swaps segments, then a power loss during the
-/// startup that resumes the swap.
+/// Every key keeps its latest value after a kill during a segment swap and a power loss during the startup that resumes it.
 #[test]
 fn d16_two_crashes_leave_the_same_table() {
     let mut swaps = 0;

@@ -170,8 +170,7 @@ fn run_in(
         Purpose::Run(companion) => ("run", Some(companion), None),
         Purpose::Demo(applications) => ("demo", None, Some(applications)),
     };
-    // Store the names of the ACL-protected internal resources just before the node is ready. That is before any service writes to them,
-    // but late enough that a failed start stores nothing.
+    // Store the protected resource names just before the node is ready: no service has written yet, and a failed start stores nothing.
     let is_secured = secured.is_some();
     let store_options: &dyn Fn() -> Result<(), Failure> = &|| {
         tiered::store(directory, arguments.tiered_storage.as_deref())?;
