@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use headwater_base::Offset;
 use headwater_testkit::{Random, seeds};
-use headwater_tier::{RemoteLog, earlier_epochs};
+use headwater_tier::{RemoteLog, corrected_epochs, earlier_epochs};
 
 use crate::support::*;
 
@@ -103,7 +103,7 @@ fn the_epoch_of_a_diverged_segment_is_not_restored() {
 fn a_leader_change_in_a_missing_local_segment_is_restored_from_its_remote_copy() {
     let segments =
         finished(&[segment(1, 0..10, &[(0, 0)]), segment(2, 10..20, &[(0, 10), (1, 12), (3, 14)])]);
-    let corrected = |known: &[(i32, i64)]| crate::corrected_epochs(&segments, Offset(4), &epochs(known));
+    let corrected = |known: &[(i32, i64)]| corrected_epochs(&segments, Offset(4), &epochs(known));
     assert_eq!(corrected(&[(0, 4), (3, 20)]), epochs(&[(3, 14), (1, 12), (0, 10)]));
     assert!(corrected(&[(0, 4), (1, 12), (3, 14)]).is_empty());
     assert!(corrected(&[(0, 4), (4, 20)]).is_empty(), "epoch 4 may follow an unclean election");
