@@ -24,11 +24,12 @@ instances: Array<string>,
 error: string | null, problems: Array<Problem>, topics: Array<Owned>, groups: Array<Owned>, jobs: Array<Job>, dead_letters: Array<DeadLetterTopic>, };
 
 /**
- * An internal topic or group. It need not exist yet.
+ * An internal topic or consumer group that a service uses, with its owner. It may not have been created yet.
  */
 export type Owned = { name: string,
 /**
- * Whether all names that begin with `name` have this owner. The longest match applies.
+ * Whether `name` is a prefix, so that the owner applies to every name that starts with it. If several entries match, the longest is
+ * used.
  */
 is_prefix: boolean, owner: Subject, };
 
@@ -37,15 +38,15 @@ is_prefix: boolean, owner: Subject, };
  */
 export type Job = { subject: Subject, state: JobState,
 /**
- * The topics that it reads.
+ * The topics that the connector or query reads.
  */
 inputs: Array<string>,
 /**
- * The topics that it writes.
+ * The topics to which the job (a connector or a SQL query) writes.
  */
 outputs: Array<string>, dead_letter_topic: string | null,
 /**
- * The group that has its offsets.
+ * The consumer group that stores the job's committed offsets.
  */
 group: string | null, };
 
@@ -53,19 +54,19 @@ export type JobState = "running" | "starting" | "paused" | "stopped" | "retrying
 
 export type DeadLetterTopic = { topic: string,
 /**
- * The letters that no redrive has sent back; null if they have not been counted.
+ * The number of dead letters that have not been redriven (resent); null if they have not been counted.
  */
 waiting: number | null,
 /**
- * Whether the count ended at its time limit.
+ * Whether counting the dead letters timed out, so that the reported count is only a lower bound.
  */
 is_lower_bound: boolean,
 /**
- * The timestamp of the newest waiting letter.
+ * The timestamp of the newest pending record in the dead-letter topic.
  */
 newest_ms: number | null,
 /**
- * The topics from which the waiting letters came.
+ * The source topics of the dead letters that have not been resent yet.
  */
 sources: Array<string>,
 /**
@@ -75,16 +76,16 @@ writers: Array<Subject>, };
 
 export type Problem = { kind: ProblemKind, severity: Severity, subject: Subject,
 /**
- * Such as "Connector orders has failed".
+ * A one-line summary of the problem, such as "Connector orders has failed".
  */
 title: string, detail: string,
 /**
- * The record that caused it.
+ * The location of the Kafka record that caused the problem, if any.
  */
 record: RecordLocation | null, };
 
 /**
- * The most urgent first.
+ * The kinds of problems in a platform status report, ordered from most to least urgent.
  */
 export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "group-stuck" | "group-behind" | "dead-letters" | "other";
 
@@ -99,7 +100,7 @@ export type SubjectKind = "service" | "connector" | "query" | "group" | "topic";
 
 export type RecordLocation = { topic: string, partition: number,
 /**
- * Decimal text, because a JavaScript number holds only 53 bits.
+ * The record's offset as a decimal string, because JavaScript numbers are exact only up to 53 bits.
  */
 offset: string, };
 
@@ -123,7 +124,7 @@ export type RunStatus = {
  */
 id?: number | null, state: RunState, trace?: string | null, version: string | null, worker_id: string | null,
 /**
- * The cause of the outage during which a running task retries.
+ * The error message of the temporary failure that a running task is currently retrying, if any.
  */
 retrying?: string | null, progress?: RunProgress | null, gauges?: { [key in string]: number }, warnings?: Array<string>,
 /**
@@ -138,27 +139,27 @@ skipped_record?: RecordLocation | null, };
 export type RunProgress = { description: string, done: number, total: number | null, };
 
 /**
- * Has the parts that `expand` named.
+ * One connector in the response to `GET /connectors?expand=…`. Only the fields requested with `expand` are present.
  */
 export type ExpandedConnector = { info?: ConnectorInfo | null,
 /**
- * The offsets that a sink has not committed yet; null for a source, or if unknown.
+ * A sink connector's lag: the number of offsets that it has not committed yet. Null for a source connector, or if unknown.
  */
 lag?: number | null | null, status?: ConnectorStatus | null, };
 
 /**
- * `GET /connectors/NAME`.
+ * The response body of Kafka Connect's `GET /connectors/NAME`.
  */
 export type ConnectorInfo = {
 /**
- * A Java worker can have null values.
+ * The connector's configuration. Values are optional, because a Java Connect worker can return nulls.
  */
 config: { [key in string]: string | null }, name: string, tasks: Array<TaskName>, type: string, };
 
 export type TaskName = { connector: string, task: number, };
 
 /**
- * `GET /connectors/NAME/topics` has one, under the connector's name.
+ * The topics that a connector has used. The response of `GET /connectors/NAME/topics` maps the connector's name to this object.
  */
 export type ActiveTopics = { topics: Array<string>, };
 
@@ -174,7 +175,7 @@ export type ValidationResult = { configs: Array<ValidatedSetting>, error_count: 
 
 export type ValidatedSetting = {
 /**
- * Null for a setting that only has a problem.
+ * The setting's definition; null if validation reported a problem for a setting that has no definition.
  */
 definition: SettingDefinition | null,
 /**
@@ -199,14 +200,15 @@ export type SettingValue = { errors: Array<string>, name: string, recommended_va
 export type CreateConnector = { config: Record<string, string>, initial_state?: 'RUNNING' | 'PAUSED' | 'STOPPED', name: string | null, };
 
 /**
- * A line of a script's response. A row is a JSON array instead, and an empty line keeps the connection open.
+ * An event in the line-delimited JSON response to a SQL script. The response's other lines are result rows, which are JSON arrays, and
+ * empty keep-alive lines.
  */
 export type ScriptEvent = { "message": string } | { "header": { columns: Array<ColumnInfo>, live: boolean, } } | { "tombstone": unknown[] } | { "progress": { read: number, total: number, } } | { "end": string } | { "session": SessionState } | { "error": { message: string, line: number | null, } } | { "done": boolean };
 
 export type ColumnInfo = { name: string, type: string, };
 
 /**
- * What an editor completes, quoted where a statement needs it.
+ * The names that a SQL editor offers for auto-completion, already quoted where SQL requires it.
  */
 export type Names = { sources: Array<SourceNames>, topics: Array<string>, queries: Array<string>, functions: Array<string>, keywords: Array<string>, };
 
@@ -225,25 +227,25 @@ kind: string, };
  */
 export type RunningQuery = { id: string, statement: string,
 /**
- * On this server.
+ * The query's state on this server.
  */
 state: 'RUNNING' | 'PAUSED' | 'ERROR', error: string | null, createdBy: string, group: string, sourceTopics: Array<string>, sinkTopic: string | null,
 /**
- * Offsets of the source topics after the group's committed ones.
+ * The lag of the query's consumer group on its source topics, in offsets.
  */
 lag: number | null,
 /**
- * The records that it could not use, on all servers.
+ * The number of records that the query has skipped because it could not process them, summed over all servers.
  */
 skippedRecords: number | null, guarantee: string, };
 
 /**
- * The request of `/ksql`, `/query`, `/query-stream` and `/script`. A `commandSequenceNumber` is ignored, because every statement
- * waits for all acknowledged commands.
+ * The request body of `/ksql`, `/query`, `/query-stream` and `/script`. ksqlDB's `commandSequenceNumber` field is ignored, because every
+ * statement already waits until all acknowledged catalog changes are applied.
  */
 export type Statements = { sql: string, properties?: Record<string, unknown>, streamsProperties?: Record<string, unknown>, sessionVariables?: Record<string, unknown>, };
 
 /**
- * The values that SET and DEFINE have changed.
+ * The properties and variables of a SQL session, as changed by SET and DEFINE statements.
  */
 export type SessionState = { properties: { [key in string]: string }, sessionVariables: { [key in string]: string }, };

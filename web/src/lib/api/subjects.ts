@@ -13,12 +13,13 @@ schema: string, schemaType: 'AVRO' | 'PROTOBUF' | 'JSON', references: Array<Refe
  */
 id?: number,
 /**
- * 0 accepts any version that has this schema, and -1 only the latest; a positive number asks for that version.
+ * The subject version that a registration requests. 0 accepts any existing version that has this schema, and -1 only the latest. A
+ * positive number is the exact version to match or create.
  */
 version: number, };
 
 /**
- * A version of a subject. A response omits the fields that its request has named.
+ * One version of a subject in a REST response. Fields that the request itself specified, such as the subject or the id, may be omitted.
  */
 export type SchemaVersion = { subject?: string, version?: number, id?: number, guid: string, maxId?: number, ts?: number, deleted?: boolean,
 /**
@@ -40,7 +41,7 @@ export type Metadata = Record<string, unknown>;
 export type RuleSet = { migrationRules?: unknown[], domainRules?: unknown[], encodingRules?: unknown[], enableAt?: string, };
 
 /**
- * `POST /compatibility/subjects/SUBJECT/versions`.
+ * The response body of `POST /compatibility/subjects/SUBJECT/versions`.
  */
 export type CompatibilityResult = { is_compatible: boolean,
 /**
@@ -53,7 +54,7 @@ messages?: Array<string>, };
  */
 export type Config = {
 /**
- * Requests for this subject go to the named one.
+ * The name of another subject, to which requests for this subject are redirected.
  */
 alias?: string, aliasForDeks?: string, normalize?: boolean,
 /**
@@ -65,7 +66,7 @@ validateFields?: boolean,
  */
 validateNewSchemas?: boolean, validateRules?: boolean, compatibilityLevel?: CompatibilityLevel, compatibilityPolicy?: string,
 /**
- * A metadata property. Only versions with the same value of it are checked against each other.
+ * The name of a schema metadata property. Compatibility is checked only between versions that have the same value for that property.
  */
 compatibilityGroup?: string, defaultMetadata?: Metadata, overrideMetadata?: Metadata, defaultRuleSet?: RuleSet, overrideRuleSet?: RuleSet, };
 

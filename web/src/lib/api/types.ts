@@ -1,11 +1,11 @@
 // Generated from crates/services/console/src/api, whose headers list the routes. Do not edit.
 
 /**
- * Each of the three lists can fail alone.
+ * The cluster's users, ACLs and quotas. Each list has its own error field, because it can fail to load independently of the others.
  */
 export type Access = { users: Array<User>, users_error: ApiError | null, acls: Array<Acl>,
 /**
- * Of the kind `unsupported` if the cluster has no authorizer.
+ * Why the ACLs could not be listed. The error's kind is `unsupported` if the cluster has no authorizer.
  */
 acls_error: ApiError | null, quotas: Array<Quota>, quotas_error: ApiError | null, };
 
@@ -14,7 +14,7 @@ acls_error: ApiError | null, quotas: Array<Quota>, quotas_error: ApiError | null
  */
 export type User = {
 /**
- * Without `User:`.
+ * The user name, without the `User:` prefix.
  */
 name: string, mechanisms: Array<string>, };
 
@@ -31,11 +31,11 @@ export type UserQuery = { name: string, };
 
 export type Acl = {
 /**
- * Such as `User:alice` or `User:*`.
+ * The principal that the ACL applies to, such as `User:alice` or `User:*`.
  */
 principal: string,
 /**
- * An address, or `*`.
+ * The client address to which the ACL applies, or `*` for all hosts.
  */
 host: string,
 /**
@@ -57,30 +57,32 @@ pattern_type: string, };
 
 export type Quota = {
 /**
- * By `user`, `client-id` or `ip`. `null` is the default entity of that type.
+ * The quota's entity, as a map from entity type (`user`, `client-id` or `ip`) to name. A `null` name means the default entity of
+ * that type.
  */
 entity: { [key in string]: string | null },
 /**
- * By `producer_byte_rate`, `consumer_byte_rate`, `request_percentage`, `controller_mutation_rate` or `connection_creation_rate`.
+ * The quota values, keyed by quota name: `producer_byte_rate`, `consumer_byte_rate`, `request_percentage`,
+ * `controller_mutation_rate` or `connection_creation_rate`.
  */
 values: { [key in string]: number }, };
 
 /**
- * "May X read Y?"
+ * A request to check whether the ACLs allow a principal to perform an operation on a resource.
  */
 export type AccessQuery = {
 /**
- * `User:` is added to a name without a type.
+ * The principal whose access is checked. A name without a principal type gets the prefix `User:`.
  */
 principal: string, operation: string, resource_type: string, resource_name: string,
 /**
- * If absent, only ACLs for all hosts apply.
+ * The client address for which to check access. If absent, only ACLs that apply to all hosts are considered.
  */
 host?: string, };
 
 export type AccessDecision = { allowed: boolean, reason: string,
 /**
- * The ACL that decides.
+ * The ACL that allows or denies the access.
  */
 acl: Acl | null,
 /**
@@ -96,15 +98,15 @@ out_of_sync: Array<OutOfSync>, };
 
 export type Broker = { id: number,
 /**
- * `null` for a broker that is known only as a replica.
+ * The broker's address; `null` if the broker appears only in partitions' replica lists.
  */
 address: string | null, rack: string | null, up: boolean,
 /**
- * Whether it is also a voter of the quorum.
+ * Whether this broker is also a voter in the controller quorum.
  */
 controller: boolean, leaders: number, replicas: number,
 /**
- * Per second; `null` without metrics.
+ * The broker's incoming bytes per second; `null` if its metrics are unavailable.
  */
 bytes_in: number | null, bytes_out: number | null, log_directories: Array<LogDirectory>,
 /**
@@ -114,7 +116,7 @@ error: ApiError | null, };
 
 export type LogDirectory = { path: string, replicas: number, size_bytes: number,
 /**
- * Of the volume.
+ * The total size in bytes of the volume that contains the log directory.
  */
 total_bytes: number | null, usable_bytes: number | null, offline: boolean, };
 
@@ -137,7 +139,7 @@ started: number | null, partitions: Array<TransactionPartition>, };
 export type TransactionPartition = { topic: string, partition: number, };
 
 /**
- * Fences the producer, which aborts its open transaction.
+ * A request to abort an open transaction by fencing its producer.
  */
 export type AbortTransaction = { transactional_id: string, };
 
@@ -147,7 +149,7 @@ export type AbortTransaction = { transactional_id: string, };
 export type Int64 = string;
 
 /**
- * The body of every failed response, and the failure of one part of a response.
+ * The JSON body of an API error response. It also reports the failure of one item within an otherwise successful response.
  */
 export type ApiError = { kind: ErrorKind,
 /**
@@ -159,7 +161,7 @@ message: string,
  */
 kafka_code: string | null, missing_acl: MissingAcl | null,
 /**
- * The part of the filter that is wrong.
+ * The location of the error in the user's filter expression, if that is what is invalid.
  */
 span: Span | null, };
 
@@ -170,15 +172,15 @@ export type ErrorKind = "invalid" | "unauthenticated" | "forbidden" | "read_only
  */
 export type MissingAcl = {
 /**
- * Such as `User:alice`.
+ * The principal that lacks the ACL, such as `User:alice`.
  */
 principal: string,
 /**
- * Such as `READ`.
+ * The ACL operation that the user is not allowed to perform, such as `READ`.
  */
 operation: string,
 /**
- * Such as `TOPIC`.
+ * The type of the resource for which the user lacks an ACL, such as `TOPIC`.
  */
 resource_type: string, resource_name: string, };
 
@@ -188,7 +190,7 @@ resource_type: string, resource_name: string, };
 export type Span = { start: number, end: number, };
 
 /**
- * Series over the same times, oldest first. A missing sample is `null`.
+ * The data for a chart: time series that share one list of timestamps, oldest first. A missing sample is `null`.
  */
 export type Chart = { times: Array<number>, series: Array<Series>, };
 
@@ -221,17 +223,17 @@ source: string,
  */
 overridden: boolean, read_only: boolean, sensitive: boolean,
 /**
- * Such as `LONG`, `BOOLEAN` or `LIST`.
+ * The type of the setting's value, such as `LONG`, `BOOLEAN` or `LIST`.
  */
 value_type: string,
 /**
- * Plain text.
+ * The setting's documentation, as plain text.
  */
 doc: string | null, };
 
 export type SettingChanges = {
 /**
- * `null` removes a setting.
+ * The new values by setting name. A `null` value removes the setting.
  */
 changes: { [key in string]: string | null }, validate_only: boolean, };
 
@@ -263,11 +265,11 @@ export type Pace = { "type": "caught_up" } | { "type": "catching_up", eta_ms: nu
 
 export type Group = { summary: GroupSummary, coordinator: number | null, assignor: string, members: Array<Member>, partitions: Array<GroupPartition>,
 /**
- * Newest first. `null` if the cluster does not report them, as Apache Kafka does not.
+ * The group's rebalances, newest first. `null` if the cluster does not report them, which is the case for Apache Kafka.
  */
 rebalances: Array<Rebalance> | null,
 /**
- * The operations on the group that the caller lacks, of `READ` and `DELETE`.
+ * Which of the permissions `READ` and `DELETE` the caller lacks on the group.
  */
 denied: Array<MissingAcl>, };
 
@@ -275,7 +277,7 @@ export type Member = { id: string, instance_id: string | null, client_id: string
 
 export type GroupPartition = { topic: string, partition: number,
 /**
- * The id of the member that it is assigned to.
+ * The id of the group member to which the partition is assigned, if any.
  */
 member: string | null,
 /**
@@ -287,11 +289,11 @@ export type Rebalance = { time: number, reason: string, };
 
 export type ResetRequest = { target: ResetTarget,
 /**
- * By default all topics in which the group has offsets.
+ * The topic whose offsets are reset. By default, all topics for which the group has committed offsets.
  */
 topic?: string,
 /**
- * With `topic`; all by default.
+ * The partitions of `topic` whose offsets are reset; all of them by default.
  */
 partitions?: Array<number>, };
 
@@ -299,22 +301,23 @@ export type ResetTarget = { "type": "start" } | { "type": "end" } | { "type": "t
 
 export type ResetPlan = {
 /**
- * The offsets can be changed only while this is 0.
+ * The number of members in the group. Its offsets can be reset only while this is 0.
  */
 members: number, changes: Array<OffsetChange>,
 /**
- * The sums over all partitions.
+ * The number of offsets that the group would consume again after the reset, summed over all partitions.
  */
 reads_again: number, skips: number, };
 
 export type OffsetChange = { topic: string, partition: number,
 /**
- * `null` is no committed offset.
+ * The committed offset before the change; `null` if there is none.
  */
 old: Int64 | null, new: Int64 | null, };
 
 /**
- * The `changes` of a plan. It is refused with 409 if the group has members or an offset is no longer `old`.
+ * A request to apply the `changes` of an offset reset plan. It fails with HTTP 409 if the group has members, or if a committed offset no
+ * longer equals the plan's `old` value.
  */
 export type SetOffsets = { changes: Array<OffsetChange>, };
 
@@ -322,15 +325,15 @@ export type Health = "healthy" | "warning" | "critical";
 
 export type Overview = { health: Health,
 /**
- * Worst first.
+ * The cluster's problems, the most severe first.
  */
 problems: Array<Problem>, brokers: number, topics: number, partitions: number,
 /**
- * Per second; `null` before the second sample.
+ * The number of incoming records per second; `null` until two samples have been taken.
  */
 records_in: number | null,
 /**
- * Per second; `null` without metrics.
+ * The cluster's incoming bytes per second; `null` if metrics are unavailable.
  */
 bytes_in: number | null, bytes_out: number | null, produce_p99_ms: number | null,
 /**
@@ -342,23 +345,24 @@ disk_bytes: number | null,
  */
 disk_free_bytes: number | null,
 /**
- * At the growth of the last day; `null` if the logs do not grow or there is too little history.
+ * The estimated days until the disk is full, at the last day's growth rate; `null` if the logs are not growing or there is too
+ * little history.
  */
 disk_days_left: number | null, busiest_topics: Array<BusyTopic>, groups_behind: Array<GroupSummary>, };
 
 export type Problem = { severity: Health,
 /**
- * Such as "3 partitions have no leader".
+ * A short description of the problem, such as "3 partitions have no leader".
  */
 title: string,
 /**
- * Such as "Broker 2 is down."
+ * A sentence that explains the problem's cause, such as "Broker 2 is down."
  */
 cause: string, link: Link, record: import('./platform').RecordLocation | null, };
 
 export type FindingsQuery = {
 /**
- * Watches the traffic for ten seconds, which growing lag and tiny batches need.
+ * Whether to observe the traffic for ten seconds first, which is needed to detect growing lag and tiny batches.
  */
 watch: boolean, };
 
@@ -367,12 +371,12 @@ watch: boolean, };
  */
 export type Finding = { check: string, title: string, evidence: string, advice: string,
 /**
- * A shell command whose words are quoted.
+ * A suggested command for this finding, quoted so that it can be pasted into a shell.
  */
 command: string | null, };
 
 /**
- * The page that shows more.
+ * A link to the console page that has details on a problem.
  */
 export type Link = { "type": "topic", name: string, } | { "type": "group", id: string, } | { "type": "broker", id: number, } | { "type": "brokers" } | { "type": "transactions" } | { "type": "pipeline" } | { "type": "connector", name: string, } | { "type": "query", name: string, } | { "type": "dead_letters", name: string, };
 
@@ -384,7 +388,7 @@ export type Rates = { topics: { [key in string]: number }, groups: { [key in str
 export type ReassignmentTarget = { brokers: Array<number>, replication_factor: number, };
 
 /**
- * The first replica is the preferred leader.
+ * A partition's replica lists before and after a reassignment. The first replica of a list is the preferred leader.
  */
 export type ReplicaChange = { partition: number, old: Array<number>, new: Array<number>, };
 
@@ -396,26 +400,27 @@ rate: number, sparkline: Array<number | null>, };
 
 export type NewRecord = {
 /**
- * By default the key's partition (murmur2), or any for a null key.
+ * The partition to produce to. If absent, it is chosen from the key's murmur2 hash, or arbitrarily for a null key.
  */
 partition?: number, key: Input, value: Input, headers?: Array<NewHeader>, };
 
 export type NewHeader = { name: string, value: Input, };
 
 /**
- * The bytes of a key, value or header. Send what the user did not edit as `base64`.
+ * The content of a key, value or header to produce. The UI should send content that the user did not edit as `base64`, which preserves
+ * its bytes.
  */
 export type Input = { "type": "null" } | { "type": "text", text: string, } | { "type": "json", text: string, } | { "type": "base64", text: string, } | { "type": "hex", text: string, } | { "type": "int32", text: string, } | { "type": "int64", text: string, } | { "type": "msgpack", text: string,
 /**
- * As for `schema`.
+ * When an existing record is edited: its original bytes, in Base64. They are used to preserve data that the JSON does not show.
  */
 original?: string, } | { "type": "schema", id: number, text: string,
 /**
- * Gives the context of the id. By default the topic's subject.
+ * The subject in whose schema registry context the schema id is looked up. Defaults to the topic's subject.
  */
 subject?: string,
 /**
- * For an edit: the bytes before it, in Base64. What the JSON does not show is kept.
+ * When editing a record: its original bytes, in Base64. Any content that the JSON does not show is preserved from them.
  */
 original?: string, };
 
@@ -423,20 +428,21 @@ export type Produced = { partition: number, offset: Int64, };
 
 export type RecordCheck = {
 /**
- * Where the record would go; `null` for any partition.
+ * The partition to which the record would be produced; `null` if it could be any partition.
  */
 partition: number | null, key_error: string | null, value_error: string | null, headers_error: string | null, };
 
 /**
- * Produces records again, byte for byte, with a new timestamp.
+ * A request to produce byte-for-byte copies of existing records, with a new timestamp.
  */
 export type CopyRecords = { source_topic: string,
 /**
- * At most 1,000.
+ * The records to copy; at most 1,000.
  */
 records: Array<RecordId>,
 /**
- * Write each to the partition of its source, not to that of its key. This is the default within one topic.
+ * Whether each copied record keeps its original partition number instead of being partitioned by key. True by default when copying
+ * within one topic.
  */
 keep_partition?: boolean, };
 
@@ -444,7 +450,7 @@ export type RecordId = { partition: number, offset: Int64, };
 
 export type ImportQuery = {
 /**
- * Detected if absent.
+ * The format of the data to import. It is detected automatically if absent.
  */
 format?: ImportFormat,
 /**
@@ -452,7 +458,7 @@ format?: ImportFormat,
  */
 key_field?: string,
 /**
- * Encodes each value with this schema.
+ * The id of the registered schema with which each imported value is encoded.
  */
 schema_id?: number,
 /**
@@ -464,15 +470,17 @@ key_schema_id?: number,
  */
 skip_columns?: string,
 /**
- * Of the numbers in CSV.
+ * The decimal separator used by numbers in the imported CSV file.
  */
 decimal_separator?: DecimalSign,
 /**
- * For a download: the keys choose the partitions.
+ * When importing records that were downloaded from the console: whether they are partitioned by key instead of keeping their
+ * original partitions.
  */
 repartition?: boolean,
 /**
- * For a download: the records get the current time.
+ * When importing records that were downloaded from the console: whether they get the current time instead of their original
+ * timestamps.
  */
 new_timestamps?: boolean,
 /**
@@ -485,7 +493,7 @@ export type DecimalSign = "point" | "comma";
 export type ImportFormat = "download" | "json" | "csv" | "lines";
 
 /**
- * Nothing is written unless the whole input is valid.
+ * The result of producing several records in one console request. No record is written unless the whole input is valid.
  */
 export type ProducedMany = { format: ImportFormat | null, records: number,
 /**
@@ -497,43 +505,45 @@ written: number, last: Produced | null,
  */
 error: ApiError | null,
 /**
- * About parts of a file that may not mean what was intended.
+ * Warnings about parts of the imported file that may be interpreted differently than the user intended.
  */
 warnings: Array<string>, };
 
 /**
- * The options of the command with the same names.
+ * A request to redrive dead letters. Its fields correspond to the `headwater redrive` options of the same names.
  */
 export type RedriveRequest = { cause?: string, source?: string, since?: number, until?: number, filter?: string, max_redrives?: number, trust_offsets?: boolean, allow_duplicates?: boolean, to?: string, ignore_source?: boolean,
 /**
- * The old and the new text.
+ * A search-and-replace edit to apply to each resent record: the text to find, and its replacement.
  */
 replace?: [string, string],
 /**
- * `PATH=TEXT` sets, and `PATH` removes.
+ * The edits to apply to each record before it is resent: `PATH=TEXT` sets the field at that path, and `PATH` alone removes it.
  */
 edits?: Array<string>, keep_timestamps?: boolean, rate?: number,
 /**
- * Those of a preview, so that no letter is sent that it has not counted.
+ * The end offsets, by partition, that an earlier preview returned. They keep the redrive from resending dead-letter records that the
+ * preview did not count.
  */
 end_offsets?: { [key in number]: Int64 }, };
 
 /**
- * A stream ends with `end` or `error`.
+ * An event that is streamed to the browser while dead-letter records are resent. The last event is `end` or `error`.
  */
 export type RedriveEvent = { "type": "progress", read_offsets: number, total_offsets: number, sent: number, } | { "type": "end", report: DeadLetters, } | { "type": "error", error: ApiError, };
 
 export type DeadLetters = { already_sent: number, filtered_out: number, selected: number, sent: number,
 /**
- * The selected and the skipped letters.
+ * The dead letters grouped by failure cause, including both those selected for resending and those skipped.
  */
 causes: Array<DeadLetterCause>, skipped: Array<SkippedLetters>, targets: Array<RedriveTarget>, warnings: Array<string>,
 /**
- * The first edited value, before and after.
+ * An example of the requested edit: the first value that it changes, before and after the change.
  */
 edit_example: [string, string] | null,
 /**
- * False if a preview reached `scan.max.ms`, or if the services stop.
+ * Whether all dead letters were examined. False if a preview reached the time limit `scan.max.ms`, or if the services are shutting
+ * down.
  */
 is_complete: boolean, end_offsets: { [key in number]: Int64 }, };
 
@@ -544,24 +554,24 @@ export type DeadLetterCause = { cause: string, source: string | null, message: s
  */
 export type SkippedLetters = {
 /**
- * As in the command's JSON, such as `failed_again`.
+ * Why the dead letters were skipped, such as `failed_again`. The names are the same as in the JSON output of the `redrive` command.
  */
 reason: string, letters: number, partition: number, offset: Int64, message: string, };
 
 export type RedriveTarget = { topic: string, records: number,
 /**
- * Null if the topic's settings may not be read.
+ * Whether the target topic is compacted; null if the user may not read its settings.
  */
 is_compacted: boolean | null, };
 
 export type FilterQuery = { text: string, };
 
 /**
- * How a filter is understood.
+ * How the console parsed a record filter: its kind, and the words to highlight.
  */
 export type FilterInfo = { kind: FilterKind,
 /**
- * The texts to mark in the rows. Words match regardless of case.
+ * The search terms to highlight in the result rows. Words match regardless of case.
  */
 words: Array<string>, };
 
@@ -571,23 +581,25 @@ export type Direction = "backward" | "forward";
 
 export type ScanQuery = {
 /**
- * `newest` (default), `oldest`, `time:MS`, `offset:N` (in each selected partition), `group:ID` or `cursor:CURSOR`.
+ * Where the scan starts: `newest` (default), `oldest`, `time:MS`, `offset:N` (in each selected partition), `group:ID` or
+ * `cursor:CURSOR`.
  */
 start?: string,
 /**
- * By default backward from `newest`, else forward.
+ * The direction in which the topic is scanned. The default is backward if the scan starts at `newest`, and forward otherwise.
  */
 direction?: Direction,
 /**
- * Such as `0,3`; all by default.
+ * The partitions to scan, as a comma-separated list such as `0,3`. By default, all partitions.
  */
 partitions?: string, filter?: string,
 /**
- * The most rows: 200 by default, at most 1,000. For a download 10,000 by default, at most 1,000,000.
+ * The maximum number of records to return: 200 by default, at most 1,000. For a download, it is 10,000 by default and at most
+ * 1,000,000.
  */
 limit?: number,
 /**
- * Only records from this time on.
+ * Limits the scan to records with a timestamp at or after this time.
  */
 from?: number,
 /**
@@ -595,23 +607,24 @@ from?: number,
  */
 to?: number,
 /**
- * Also aborted records and those of open transactions.
+ * Whether the scan also returns the records of aborted and open transactions.
  */
 uncommitted?: boolean,
 /**
- * With `key:`, `false` reads only the partitions to which the text of the key hashes. That misses keys with a schema.
+ * Whether a search by `key:` reads all partitions. With `false`, it reads only those to which the key's text hashes, and so can miss
+ * keys that were serialized with a schema.
  */
 all_partitions?: boolean,
 /**
- * Only the latest record of each key, without deleted keys. Backward only.
+ * Whether to return only the latest record of each key, omitting deleted keys. Requires a backward scan.
  */
 latest?: boolean,
 /**
- * Fields that a shortened row keeps first: paths joined by `.`, separated by commas.
+ * The fields to keep in preference to others when a record is shortened for display, as a comma-separated list of dotted paths.
  */
 columns?: string,
 /**
- * Detected for each record if absent.
+ * The format in which to decode record keys. If absent, it is detected for each record.
  */
 key_format?: Format, value_format?: Format, };
 
@@ -622,34 +635,36 @@ export type DownloadQuery = { format: DownloadFormat, };
 export type DownloadFormat = "jsonl" | "csv";
 
 /**
- * To choose a format, `avro`, `protobuf` and `json_schema` all mean "through the registry".
+ * The format of a record's key or value. In a request, `avro`, `protobuf` and `json_schema` are equivalent: each means that the Schema
+ * Registry is used.
  */
 export type Format = "null" | "empty" | "json" | "avro" | "protobuf" | "json_schema" | "msgpack" | "text" | "integer" | "hex" | "group_record";
 
 /**
- * `start` comes first and `end` or `error` last.
+ * An event in the streamed response of a topic scan. The first event is `start`, and the last is `end` or `error`.
  */
 export type ScanEvent = { "type": "start",
 /**
- * Where the scan begins. The scan in the other direction begins here too.
+ * The cursor for the position at which this scan starts. It can also be used to scan from there in the opposite direction.
  */
 cursor: string, direction: Direction, filter: FilterInfo,
 /**
- * The offsets of the selected partitions and time range: about the number of records.
+ * The number of offsets in the selected partitions and time range, which approximates the number of records to scan.
  */
 total: number,
 /**
- * Set if `key:` narrowed the scan to these partitions. Offer `all_partitions`.
+ * The partitions to which a `key:` filter narrowed the scan, if it did. The UI should then offer to repeat the scan with
+ * `all_partitions`.
  */
 key_partitions: Array<number> | null, } | { "type": "row" } & Row | { "type": "gap", partition: number, first_offset: Int64, count: number, } | { "type": "progress" } & Progress | { "type": "partition_error", partition: number, error: ApiError, } | { "type": "end", reason: EndReason, progress: Progress, } | { "type": "error", error: ApiError, };
 
 export type Progress = {
 /**
- * Continues the scan after all rows sent so far.
+ * The cursor with which a new request can resume the scan after the rows sent so far.
  */
 cursor: string, scanned: number, scanned_bytes: number, matched: number,
 /**
- * Records that could not be decoded, or on which the expression exceeded its cost.
+ * The number of records that could not be decoded, or for which the filter expression exceeded its evaluation cost limit.
  */
 undecodable: number,
 /**
@@ -661,16 +676,16 @@ export type EndReason = "limit" | "exhausted" | "budget";
 
 export type TailEvent = { "type": "rows",
 /**
- * Oldest first, at most 100.
+ * The new records, oldest first; at most 100.
  */
 rows: Array<Row>,
 /**
- * The records that were passed over since the last event to keep up.
+ * The number of records that the live tail has skipped since its previous event in order to keep up with the topic.
  */
 skipped: number, cursor: string, } | { "type": "partition_error", partition: number, error: ApiError, } | { "type": "error", error: ApiError, };
 
 /**
- * A record, shortened to about 2 KB.
+ * One row of the console's record list: a preview of a record, truncated to about 2 KB.
  */
 export type Row = { partition: number, offset: Int64, timestamp: number, key: Preview, value: Preview, headers: Array<HeaderPreview>, transaction: TransactionOutcome | null, };
 
@@ -678,21 +693,22 @@ export type TransactionOutcome = "committed" | "aborted" | "open";
 
 export type Preview = { format: Format, size: number,
 /**
- * Text, JSON or hex digits. Empty for a value that has `fields`.
+ * The previewed content as text, JSON or hex digits. Empty if the content is listed field by field in `fields`.
  */
 text: string,
 /**
- * The leaves of a value that is an object, in its order. An array is one leaf.
+ * If the value is an object, its fields with nested objects flattened, in their original order. An array counts as a single field.
  */
 fields: Array<Field>, truncated: boolean, schema: SchemaRef | null,
 /**
- * Why the chosen or announced format does not fit. The bytes are then shown as text or hex.
+ * Why the data cannot be decoded in the format that the user selected or the record indicates. The bytes are then shown as text or
+ * hex.
  */
 error: string | null, };
 
 export type Field = { path: Array<string>, kind: FieldKind,
 /**
- * A string without its quotes; anything else as JSON.
+ * The field's value as text: a string is unquoted, and any other value is JSON.
  */
 text: string, };
 
@@ -710,7 +726,7 @@ export type SchemaRef = {
  */
 id: number | null,
 /**
- * The record's or message's name.
+ * The name of the schema's Avro record or Protobuf message.
  */
 name: string | null, subject: string | null, version: number | null, };
 
@@ -719,11 +735,12 @@ name: string | null, subject: string | null, version: number | null, };
  */
 export type Content = { format: Format, size: number,
 /**
- * JSON for `json`, `avro`, `protobuf`, `json_schema`, `msgpack` and `integer`: parse it without losing digits. Else text or hex.
+ * The decoded content. For the formats `json`, `avro`, `protobuf`, `json_schema`, `msgpack` and `integer` it is JSON, whose numbers
+ * the client must parse without losing precision. For other formats it is plain text or hex.
  */
 text: string,
 /**
- * The exact bytes; `null` for the format `null`.
+ * The exact bytes of the key, value or header value, in Base64; `null` if it is null.
  */
 base64: string | null,
 /**
@@ -746,11 +763,11 @@ export type Batch = { base_offset: Int64, records: number, size_bytes: number,
 compression: string, leader_epoch: number, producer_id: Int64 | null, producer_epoch: number | null, };
 
 /**
- * The records of one partition with exactly this record's key.
+ * The history of one key: the records in a partition that have the same key as the record that the user selected.
  */
 export type KeyHistory = {
 /**
- * Newest first; at most 100, and about 4 MB.
+ * The records with this key, newest first. The list is limited to 100 records and about 4 MB.
  */
 versions: Array<KeyVersion>,
 /**
@@ -762,20 +779,21 @@ export type KeyVersion = { offset: Int64, timestamp: number, value: Content, };
 
 export type TimelineQuery = { partitions?: string,
 /**
- * By default the time of the oldest record.
+ * The start of the timeline's time range. The default is the timestamp of the oldest record.
  */
 from?: number,
 /**
- * By default just after the newest record.
+ * The end of the timeline's time range. The default is just after the newest record.
  */
 to?: number,
 /**
- * 100 by default, at most 200.
+ * The number of time buckets in the timeline: 100 by default, at most 200.
  */
 buckets?: number, };
 
 /**
- * Records over time, estimated from offsets. Bucket `i` begins at `from + i * bucket_ms`. An empty topic has no counts.
+ * A histogram of a topic's record counts over time, estimated from offsets. Bucket `i` begins at `from + i * bucket_ms`. For an empty
+ * topic, the list of counts is empty.
  */
 export type Timeline = { from: number, bucket_ms: number, counts: Array<number>,
 /**
@@ -785,7 +803,7 @@ local_only?: boolean, };
 
 export type SchemaQuery = {
 /**
- * Gives the context of the id. Without it, the default context.
+ * A subject that selects the schema context in which the schema id is looked up. Without it, the default context is used.
  */
 subject?: string, };
 
@@ -798,25 +816,25 @@ export type SchemaOutline = { id: number,
  */
 schema_type: string, name: string | null,
 /**
- * Nested fields follow their parent.
+ * The schema's fields as a flat list, in which nested fields follow their parent.
  */
 fields: Array<SchemaField>,
 /**
- * A value as JSON, to start the produce form with.
+ * An example value for the schema, as JSON, which prefills the console's form for producing a record.
  */
 example: string, };
 
 export type SchemaField = { path: Array<string>,
 /**
- * Such as `string`, `null | long` or `array<Leg>`.
+ * The field's type, such as `string`, `null | long` or `array<Leg>`.
  */
 field_type: string,
 /**
- * Such as `timestamp-millis` or `decimal(9,2)`.
+ * The field's logical type, such as `timestamp-millis` or `decimal(9,2)`.
  */
 logical_type: string | null,
 /**
- * As JSON.
+ * The field's default value, as JSON.
  */
 default: string | null, doc: string | null, };
 
@@ -843,7 +861,7 @@ groups: Array<string>,
  */
 sign_on_url: string | null,
 /**
- * Why it has just failed. It is reported once.
+ * The reason why the last single sign-on attempt failed. It is returned only once.
  */
 sign_on_failure: string | null,
 /**
@@ -870,12 +888,12 @@ bootstrap_servers: string, health: Health, topics: number, groups: number, broke
  */
 has_metrics: boolean,
 /**
- * The operations on the cluster that the caller lacks.
+ * The cluster operations for which the caller is not authorized.
  */
 denied: Array<MissingAcl>, };
 
 /**
- * For the command palette.
+ * The topic names, group ids and broker ids that the console's command palette offers.
  */
 export type Names = { topics: Array<string>, groups: Array<string>, brokers: Array<number>, };
 
@@ -884,7 +902,7 @@ export type Names = { topics: Array<string>, groups: Array<string>, brokers: Arr
  */
 export type SavedSearch = { name: string, topic: string,
 /**
- * The query of the page's address, without `?`.
+ * The query string of the search page's URL, without the leading `?`.
  */
 query: string, };
 
@@ -892,26 +910,27 @@ export type SavedSearchId = { name: string, topic: string, };
 
 export type TopicName = { name: string,
 /**
- * Kafka's internal topics, and names that begin with `_`.
+ * Whether the topic is one of Kafka's internal topics or has a name that begins with `_`.
  */
 internal: boolean, partitions: number, replication_factor: number, offline_partitions: number, under_replicated_partitions: number, };
 
 export type TopicStatsRequest = {
 /**
- * At most 1,000.
+ * The names of the topics for which statistics are requested; at most 1,000.
  */
 names: Array<string>, };
 
 /**
- * A figure is `null` if it is not known, or the caller may not see it.
+ * A topic's statistics. A value is `null` if it is unknown or the caller is not authorized to see it.
  */
 export type TopicStats = { name: string,
 /**
- * End offsets minus start offsets, so compacted records and transaction markers count.
+ * The record count, estimated as end offsets minus start offsets. It therefore includes transaction markers and records that
+ * compaction has removed.
  */
 records: number | null,
 /**
- * Of one replica of each partition.
+ * The topic's size in bytes, counting one replica of each partition.
  */
 size_bytes: number | null,
 /**
@@ -919,7 +938,7 @@ size_bytes: number | null,
  */
 rate: number | null,
 /**
- * The rate over the last hour.
+ * The topic's rate of produced records over the last hour, as points for a small chart.
  */
 sparkline: Array<number | null>,
 /**
@@ -927,15 +946,15 @@ sparkline: Array<number | null>,
  */
 last_write: number | null,
 /**
- * -1 is forever.
+ * The topic's retention time in milliseconds; -1 means unlimited.
  */
 retention_ms: number | null, compacted: boolean,
 /**
- * False if `cleanup.policy` has only `compact`.
+ * Whether the topic's records can be deleted on request. False if `cleanup.policy` is only `compact`.
  */
 can_be_emptied: boolean,
 /**
- * The groups with offsets in it, largest lag first.
+ * The groups that have committed offsets for this topic, largest lag first.
  */
 readers: Array<Reader>, };
 
@@ -954,7 +973,7 @@ tiers?: TopicTiers, };
 export type TopicTiers = { partitions: Array<PartitionTiers>, problems: Array<string>, };
 
 /**
- * The leader's figures, or `null` where they are not known.
+ * A partition's tiered storage statistics, as reported by its leader. Unknown values are `null`.
  */
 export type PartitionTiers = { partition: number, local_start_offset: Int64 | null, remote_bytes: number | null, copy_lag_bytes: number | null, };
 
@@ -962,7 +981,7 @@ export type Partition = { partition: number, leader: number | null, replicas: Ar
 
 export type CreateTopic = { name: string,
 /**
- * The broker's default if absent.
+ * The partition count of the new topic. If absent, the broker's default is used.
  */
 partitions?: number, replication_factor?: number, settings?: { [key in string]: string }, validate_only?: boolean, };
 
@@ -973,16 +992,16 @@ export type AddPartitions = {
 total: number, };
 
 /**
- * Deletes all records.
+ * A request to delete all records of a topic, or of some of its partitions.
  */
 export type EmptyTopic = {
 /**
- * All if absent.
+ * The partitions whose records are deleted; all of the topic's partitions if absent.
  */
 partitions?: Array<number>, };
 
 /**
- * A group that reads the topic. The summary counts only this topic.
+ * A consumer group that reads the topic. The figures in its summary cover only this topic's partitions.
  */
 export type TopicGroup = { summary: GroupSummary, partitions: Array<GroupPartition>, };
 
