@@ -27,6 +27,7 @@ pub fn chapter(target: &mut Target) {
     for version in versions::<AlterClientQuotasRequest>() {
         alter(target, version);
     }
+    super::users::await_metadata(target, "after-quotas");
     for version in versions::<DescribeClientQuotasRequest>() {
         describe(target, version);
     }

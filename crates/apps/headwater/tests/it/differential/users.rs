@@ -5,14 +5,16 @@ use headwater_protocol::ApiKey;
 use headwater_protocol::messages::alter_user_scram_credentials_request::{
     AlterUserScramCredentialsRequest, ScramCredentialDeletion, ScramCredentialUpsertion,
 };
+use headwater_protocol::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResponse;
 use headwater_protocol::messages::describe_user_scram_credentials_request::{
     DescribeUserScramCredentialsRequest, UserName,
 };
+use headwater_protocol::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResponse;
 use headwater_protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use headwater_protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 
 use super::state::versions;
-use super::target::{Target, body};
+use super::target::{MAX_POLLS, Target, body};
 
 /// A user, a mechanism, and the iteration count; `None` deletes the credential.
 type Change<'a> = (&'a str, i8, Option<i32>);
@@ -44,6 +46,7 @@ pub fn chapter(target: &mut Target) {
             &body(&request(changes), 0),
         );
     }
+    await_user(target, "bob");
     let asked: &[Option<&[&str]>] =
         &[None, Some(&[]), Some(&["alice"]), Some(&["carol"]), Some(&["bob", "bob"]), Some(&[""])];
     for names in asked {
@@ -60,6 +63,27 @@ pub fn chapter(target: &mut Target) {
         let bytes = body(&SaslAuthenticateRequest { auth_bytes: b"\0a\0b".to_vec() }, version);
         target.ask_raw("login out of place", ApiKey::SaslAuthenticate, version, &bytes);
     }
+}
+
+/// Waits until the broker has applied all earlier metadata changes, by creating a new user and waiting for it.
+pub fn await_metadata(target: &mut Target, new_user: &str) {
+    let _: AlterUserScramCredentialsResponse =
+        target.call(ApiKey::AlterUserScramCredentials, 0, &request(&[(new_user, 1, Some(4096))]));
+    await_user(target, new_user);
+}
+
+/// Waits until the broker lists a user, because Kafka responds before its broker has applied the change.
+fn await_user(target: &mut Target, user: &str) {
+    let request = DescribeUserScramCredentialsRequest { users: None };
+    for _ in 0..MAX_POLLS {
+        let response: DescribeUserScramCredentialsResponse =
+            target.call(ApiKey::DescribeUserScramCredentials, 0, &request);
+        if response.results.iter().any(|it| it.user == user) {
+            return;
+        }
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+    panic!("the broker does not list the user {user}");
 }
 
 fn request(changes: &[Change<'_>]) -> AlterUserScramCredentialsRequest {
