@@ -3,6 +3,7 @@
 //! Look-around and backreferences are left untranslated, so the `regex` crate rejects them. This keeps matching linear in time.
 
 use std::fmt::Write as _;
+use std::iter::from_fn;
 
 const POSIX_CLASSES: [&str; 13] = [
     "Alpha", "Digit", "Alnum", "Upper", "Lower", "Punct", "Space", "XDigit", "Blank", "Cntrl", "Graph",
@@ -25,12 +26,53 @@ pub enum Ascii {
 pub fn translate(pattern: &str, ascii: Ascii) -> String {
     // Java's flag `U` selects Unicode classes, but in the `regex` crate it makes all quantifiers lazy.
     let flags = pattern.strip_prefix("(?").and_then(|rest| rest.split_once(')'));
-    match flags.filter(|(flags, _)| flags.contains('U') && flags.bytes().all(|it| it.is_ascii_alphabetic())) {
+    let translated = match flags
+        .filter(|(flags, _)| flags.contains('U') && flags.bytes().all(|it| it.is_ascii_alphabetic()))
+    {
         Some((flags, rest)) => {
             format!("(?u{}){}", flags.replace(['U', 'u'], ""), translate_escapes(rest, Ascii::Nothing))
         }
         None => translate_escapes(pattern, ascii),
+    };
+    bounded_quantifiers_as_greedy(&translated)
+}
+
+/// Removes the `+` of the possessive quantifiers `?+` and `{n,m}+`. The `regex` crate reads it as a second repetition, which has no upper
+/// bound. For `*+` and `++`, that reading equals the greedy quantifier.
+fn bounded_quantifiers_as_greedy(pattern: &str) -> String {
+    let mut result = String::new();
+    let mut class_depth = 0_usize;
+    let mut characters = pattern.chars().peekable();
+    while let Some(character) = characters.next() {
+        result.push(character);
+        match character {
+            '\\' => {
+                let escape = characters.next();
+                result.extend(escape);
+                // The braces of `\p{L}` and `\x{41}` are not a quantifier.
+                if matches!(escape, Some('p' | 'P' | 'x' | 'u' | 'U')) && characters.peek() == Some(&'{') {
+                    result.extend(from_fn(|| characters.next_if(|next| *next != '}')));
+                    result.extend(characters.next());
+                }
+            }
+            '[' => {
+                class_depth += 1;
+                // A `]` at the start of a character class is a literal.
+                result.extend(characters.next_if_eq(&'^'));
+                result.extend(characters.next_if_eq(&']'));
+            }
+            ']' => class_depth = class_depth.saturating_sub(1),
+            '?' | '{' if class_depth == 0 => {
+                if character == '{' {
+                    result.extend(from_fn(|| characters.next_if(|next| matches!(next, '0'..='9' | ','))));
+                    result.extend(characters.next_if_eq(&'}'));
+                }
+                characters.next_if_eq(&'+');
+            }
+            _ => {}
+        }
     }
+    result
 }
 
 fn translate_escapes(pattern: &str, ascii: Ascii) -> String {
@@ -83,6 +125,17 @@ fn push_literal(pattern: &mut String, character: char) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_possessive_quantifier_keeps_its_upper_bound() {
+        assert_eq!(
+            translate(r"-?+\d{3}+[a[b]]{1,2}+\p{L}{2}+", Ascii::Nothing),
+            r"-?\d{3}[a[b]]{1,2}\p{L}{2}"
+        );
+        for unchanged in [r"a++b*+", r"\?+\}+}+", r"\p{L}+\x{41}+", r"[?+][^]?+][[a]?+][\]?+]", r"(a?)+"] {
+            assert_eq!(translate(unchanged, Ascii::Nothing), unchanged);
+        }
+    }
 
     #[test]
     fn escapes_are_translated() {
