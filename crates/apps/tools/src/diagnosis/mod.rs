@@ -10,6 +10,7 @@ use std::convert::Infallible;
 use std::io::Write as _;
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_client::config::ClientConfig;
 use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use headwater_client::messages::metadata_response::MetadataResponse;
@@ -96,16 +97,17 @@ impl Watchdog {
     /// Diagnoses the cluster repeatedly until the callback `judge` returns a value. The callback gets the problem found, how long it has
     /// lasted, and whether it is new.
     async fn watch<T>(&self, judge: impl Fn(&Cause, Duration, bool) -> Option<T>) -> T {
-        let (mut current, mut pause) = (None, FIRST_INTERVAL);
+        let (mut current, mut delays) = (None, Delays::new(FIRST_INTERVAL, MAX_INTERVAL));
         loop {
-            self.runtime.sleep(pause).await;
+            self.runtime.sleep(delays.next_delay()).await;
             let Some(cause) = self.diagnose().await else {
-                (current, pause) = (None, (pause * 2).min(MAX_INTERVAL));
+                current = None;
                 continue;
             };
             let (now, kind) = (self.runtime.now(), std::mem::discriminant(&cause));
             let since = current.filter(|(earlier, _)| *earlier == kind).map(|(_, since)| since);
-            (current, pause) = (Some((kind, since.unwrap_or(now))), INTERVAL);
+            current = Some((kind, since.unwrap_or(now)));
+            delays = Delays::new(INTERVAL, MAX_INTERVAL);
             if let Some(verdict) = judge(&cause, now - since.unwrap_or(now), since.is_none()) {
                 return verdict;
             }
