@@ -448,6 +448,7 @@ pub(super) const ROWS: &[Row] = &[
             "thiserror",
             "tracing",
             "tracing-subscriber",
+            "ureq-proto",
         ],
     },
     // Checks the history of any cluster, using our client.

@@ -8,6 +8,11 @@ use std::fmt;
 pub struct Failure(pub String);
 
 impl Failure {
+    /// An error whose message needs no context.
+    pub fn of(error: impl fmt::Display) -> Self {
+        Self(error.to_string())
+    }
+
     /// An error that concerns a file or directory.
     pub fn about(path: impl fmt::Display, error: impl fmt::Display) -> Self {
         Self(format!("{path}: {error}"))

@@ -1,4 +1,7 @@
-//! Sends one HTTP or HTTPS request to a node's metrics endpoint.
+//! Sends one HTTP or HTTPS request to a node's metrics endpoint. `ureq-proto` parses the response.
+//!
+//! `headwater-http` is not used, because it neither explains a failed TLS handshake nor detects a server that requires TLS, and it limits
+//! a response to 64 MiB.
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs as _};
@@ -6,7 +9,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use headwater_base::config::stores::Store;
-use headwater_tls::{Authorities, ClientTerms, Connector, Protocols, Unusable};
+use headwater_tls::{Authorities, ClientTerms, Connector, Protocols};
+use ureq_proto::http::StatusCode;
+use ureq_proto::parser::try_parse_response;
 
 use crate::data_directory::{AUTHORITY_FILE, METRICS_TOKEN_FILE};
 use crate::failure::Failure;
@@ -14,6 +19,8 @@ use crate::{address, nodes};
 
 /// The maximum response size. It is enough for a node with a million partitions.
 const MAX_BYTES: u64 = 1 << 30;
+/// The maximum number of response headers.
+const MAX_HEADERS: usize = 128;
 /// The first byte of a TLS alert.
 const TLS_ALERT: u8 = 21;
 const TOKEN_VARIABLE: &str = "HEADWATER_METRICS_TOKEN";
@@ -88,23 +95,25 @@ pub fn read(metrics: &str, path: &str, timeout: Duration) -> Result<String, Fail
     // With HTTP/1.0 the body is not chunked, and ends when the connection closes.
     let request =
         format!("GET {path} HTTP/1.0\r\nHost: {address}\r\nAccept: text/plain\r\n{authorization}\r\n");
-    let answer = if endpoint.is_encrypted {
+    let response = if endpoint.is_encrypted {
         exchange(encrypt(socket, address, folder)?, &request)
     } else {
         exchange(socket, &request)
     };
-    body(address, &answer.map_err(|error| Failure(format!("{address} does not respond: {error}")))?)
+    response
+        .map_err(ResponseError::Io)
+        .and_then(|bytes| body(address, &bytes))
+        .map_err(|error| Failure(format!("{address} {error}")))
 }
 
 fn encrypt(socket: TcpStream, address: &str, folder: Option<PathBuf>) -> Result<impl Read + Write, Failure> {
     let of_node = folder.map(|it| it.join(AUTHORITY_FILE).display().to_string());
     let path = of_node.or_else(|| std::env::var(AUTHORITY_VARIABLE).ok());
     let store = path.map(|path| Store::PemFile { path, key_password: None });
-    let unusable = |why: Unusable| Failure(why.0);
     let terms = ClientTerms {
-        authorities: Authorities::load(store.as_ref(), &|path| std::fs::read(path)).map_err(unusable)?,
+        authorities: Authorities::load(store.as_ref(), &|path| std::fs::read(path)).map_err(Failure::of)?,
         identity: None,
-        protocols: Protocols::new(&["TLSv1.2", "TLSv1.3"].map(str::to_owned), &[]).map_err(unusable)?,
+        protocols: Protocols::new(&["TLSv1.2", "TLSv1.3"].map(str::to_owned), &[]).map_err(Failure::of)?,
         checks_names: true,
     };
     let (host, _) = address::split(address)?;
@@ -116,31 +125,69 @@ fn encrypt(socket: TcpStream, address: &str, folder: Option<PathBuf>) -> Result<
 
 fn exchange(mut stream: impl Read + Write, request: &str) -> io::Result<Vec<u8>> {
     stream.write_all(request.as_bytes())?;
-    let mut answer = Vec::new();
-    match stream.take(MAX_BYTES).read_to_end(&mut answer) {
+    let mut response = Vec::new();
+    match stream.take(MAX_BYTES).read_to_end(&mut response) {
         // A server that expects TLS sends an alert and closes the connection. Keep the alert, so that it can be reported.
-        Err(error) if answer.first() != Some(&TLS_ALERT) => Err(error),
-        _ => Ok(answer),
+        Err(error) if response.first() != Some(&TLS_ALERT) => Err(error),
+        _ => Ok(response),
     }
 }
 
-fn body(address: &str, answer: &[u8]) -> Result<String, Failure> {
-    if answer.first() == Some(&TLS_ALERT) {
-        return Err(Failure(format!("{address} requires TLS: use --metrics https://{address}")));
+/// Why a request has no successful response. The message follows the endpoint's address.
+#[derive(Debug, thiserror::Error)]
+enum ResponseError {
+    #[error("does not respond: {0}")]
+    Io(io::Error),
+    #[error("requires TLS: use --metrics https://{address}")]
+    TlsRequired { address: String },
+    #[error("serves no metrics: it does not speak HTTP")]
+    NotHttp,
+    #[error("requires its headwater.metrics.token: set {TOKEN_VARIABLE} to it")]
+    Unauthorized,
+    #[error("serves no metrics: {body}")]
+    Unavailable { body: String },
+    #[error("serves no metrics: {line}")]
+    Status { line: String },
+}
+
+fn body(address: &str, response: &[u8]) -> Result<String, ResponseError> {
+    if response.first() == Some(&TLS_ALERT) {
+        return Err(ResponseError::TlsRequired { address: address.to_owned() });
     }
-    let text = String::from_utf8_lossy(answer);
-    let (head, body) = text
-        .split_once("\r\n\r\n")
-        .ok_or_else(|| Failure(format!("{address} serves no metrics: it does not speak HTTP")))?;
-    let status = head.lines().next().unwrap_or_default();
-    if status.contains(" 401 ") {
-        return Err(Failure(format!(
-            "{address} requires its headwater.metrics.token: set {TOKEN_VARIABLE} to it"
-        )));
+    let Ok(Some((head_bytes, parsed))) = try_parse_response::<MAX_HEADERS>(response) else {
+        return Err(ResponseError::NotHttp);
+    };
+    let [head, body] = [&response[..head_bytes], &response[head_bytes..]].map(String::from_utf8_lossy);
+    match parsed.status() {
+        StatusCode::OK => Ok(body.into_owned()),
+        StatusCode::UNAUTHORIZED => Err(ResponseError::Unauthorized),
+        StatusCode::SERVICE_UNAVAILABLE => Err(ResponseError::Unavailable { body: body.trim().to_owned() }),
+        _ => Err(ResponseError::Status { line: head.lines().next().unwrap_or_default().to_owned() }),
     }
-    if !status.contains(" 200 ") {
-        let what = if status.contains(" 503 ") { body.trim() } else { status };
-        return Err(Failure(format!("{address} serves no metrics: {what}")));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::body;
+
+    #[test]
+    fn a_response_yields_its_body_or_the_reason_for_its_failure() {
+        assert_eq!(
+            body("a:1", b"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\nup 1\n").expect("a body"),
+            "up 1\n"
+        );
+        for (response, message) in [
+            ("\x15\x03\x03", "requires TLS: use --metrics https://a:1"),
+            ("", "serves no metrics: it does not speak HTTP"),
+            ("SSH-2.0\r\n", "serves no metrics: it does not speak HTTP"),
+            (
+                "HTTP/1.1 401 Unauthorized\r\n\r\n",
+                "requires its headwater.metrics.token: set HEADWATER_METRICS_TOKEN to it",
+            ),
+            ("HTTP/1.1 503 Service Unavailable\r\n\r\nstarting\n", "serves no metrics: starting"),
+            ("HTTP/1.0 404 File not found\r\n\r\nx", "serves no metrics: HTTP/1.0 404 File not found"),
+        ] {
+            assert_eq!(body("a:1", response.as_bytes()).expect_err(message).to_string(), message);
+        }
     }
-    Ok(body.to_owned())
 }

@@ -8,6 +8,7 @@ use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
 use headwater_platform::Report;
 use headwater_serdes::{RegistryClient, block_on};
+use serde::Deserialize;
 
 use super::{credentials, registry};
 use crate::failure::Failure;
@@ -44,6 +45,23 @@ struct Source {
     client_file: Option<PathBuf>,
     /// The cluster id that the process must report, if its URL was derived from a broker's host.
     expected_cluster: Option<String>,
+}
+
+/// The part of the registry's response to `GET /v1/metadata/id` that identifies its Kafka cluster.
+#[derive(Deserialize)]
+struct ServerId {
+    scope: Scope,
+}
+
+#[derive(Deserialize)]
+struct Scope {
+    clusters: Clusters,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+struct Clusters {
+    kafka_cluster: String,
 }
 
 /// The services processes of one cluster.
@@ -186,7 +204,7 @@ impl Source {
             .build_json("services process")?;
         if let Some(expected) = &self.expected_cluster {
             let metadata = block_on(client.call("GET", &["registry", "v1", "metadata", "id"], "", None))?;
-            if metadata["scope"]["clusters"]["kafka-cluster"].as_str() != Some(expected.as_str()) {
+            if !ServerId::deserialize(metadata).is_ok_and(|id| id.scope.clusters.kafka_cluster == *expected) {
                 return Err(Failure("it belongs to another cluster".to_owned()));
             }
         }

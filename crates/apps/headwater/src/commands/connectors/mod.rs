@@ -207,9 +207,8 @@ impl Worker {
             let json = json!({ "name": name, "result": "valid" });
             return self.format.print(&format!("Connector {name} is valid.\n"), &json).map(|()| true);
         }
-        let exists =
-            self.get(&["connectors"], "")?.as_array().is_some_and(|names| names.iter().any(|it| it == name));
-        let outcome = match exists {
+        let existing: Vec<String> = parse(&self.get(&["connectors"], "")?).unwrap_or_default();
+        let outcome = match existing.iter().any(|it| it == name) {
             false => self
                 .call("POST", &["connectors"], "", Some(&request))
                 .map(|_| ("created", format!("Created connector {name}.\n"))),
