@@ -58,7 +58,10 @@ pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
         true => Failure(format!("{error}\n{ZOOKEEPER}")),
         false => error.into(),
     })?;
-    warnings.retain(|warning| !warning.starts_with(SCHEMAS_TOPIC));
+    // The node's parser would warn that this setting is unknown, so use the warnings of the configuration without it.
+    if texts.remove(SCHEMAS_TOPIC).is_some() {
+        (_, warnings) = NodeConfig::parse(&texts)?;
+    }
     for warning in unknown.into_iter().chain(warnings).chain(directory_warnings(&texts)) {
         tracing::warn!("{warning}");
     }

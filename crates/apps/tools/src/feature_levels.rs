@@ -3,11 +3,13 @@
 use crate::console::Console;
 use crate::format::Format;
 use crate::json::Json;
-use crate::releases::{FEATURES, METADATA_VERSION, metadata_version, release_name};
+use crate::releases::{
+    FEATURES, FeatureError, METADATA_VERSION, metadata_version, name_and_level, release_name,
+};
 use crate::table::Table;
 
-/// Prints the levels of all features in a release. The error is Kafka's message.
-pub fn mapping(release: &str, format: Format, console: &mut Console) -> Result<(), String> {
+/// Prints the levels of all features in a release.
+pub fn mapping(release: &str, format: Format, console: &mut Console) -> Result<(), FeatureError> {
     let level = metadata_version(release)?;
     let others = FEATURES.iter().map(|feature| (feature.name, feature.default_level(level)));
     match format {
@@ -38,31 +40,19 @@ fn levels<'a>(features: impl Iterator<Item = (&'a str, i16)>) -> Json {
     Json::Object(features.map(|(name, level)| (name.to_owned(), Json::Number(i64::from(level)))).collect())
 }
 
-/// The handling of `feature=level` arguments that differs between tools: the parser, and the error message for an unknown level.
-pub struct Words {
-    /// The function that parses a command-line argument into a feature name and a level.
-    pub read: fn(&str) -> Result<(&str, i16), String>,
-    /// The error message for an unknown level.
-    pub no_level: fn(&str, i16) -> String,
-}
-
-/// Prints the dependencies of feature levels. The error is Kafka's message.
-pub fn dependencies(
-    features: &[String],
-    words: &Words,
-    format: Format,
-    console: &mut Console,
-) -> Result<(), String> {
+/// Prints the dependencies of feature levels.
+pub fn dependencies(features: &[String], format: Format, console: &mut Console) -> Result<(), FeatureError> {
     let mut json = Vec::new();
     for text in features {
-        let (name, level) = (words.read)(text)?;
+        let (name, level) = name_and_level(text)?;
         let (release, needs) = if name == METADATA_VERSION {
-            let release = release_name(level).ok_or_else(|| format!("Unknown metadata.version {level}"))?;
+            let release = release_name(level).ok_or(FeatureError::UnknownMetadataVersion { level })?;
             (format!(" ({release})"), &[][..])
         } else {
             let feature = FEATURES.iter().find(|feature| feature.name == name);
-            let feature = feature.ok_or_else(|| format!("Unknown feature: {name}"))?;
-            (String::new(), feature.needs(level).ok_or_else(|| (words.no_level)(name, level))?)
+            let feature = feature.ok_or_else(|| FeatureError::UnknownFeature { name: name.to_owned() })?;
+            let unknown = FeatureError::UnknownLevel { name: feature.name, level };
+            (String::new(), feature.needs(level).ok_or(unknown)?)
         };
         if format == Format::Json {
             json.push(Json::object([

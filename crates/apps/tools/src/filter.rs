@@ -17,7 +17,7 @@ impl IncludeList {
         let quotes = ['"', '\''];
         let regex = raw.trim().replace(',', "|").replace(' ', "");
         let regex = regex.trim_start_matches(quotes).trim_end_matches(quotes);
-        Pattern::compile(regex)
+        Pattern::new(regex)
             .map(Self)
             .map_err(|_| Thrown::new("java.lang.RuntimeException", format!("{regex} is an invalid regex.")))
     }

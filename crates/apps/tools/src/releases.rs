@@ -16,6 +16,23 @@ const NAMES: [&str; 28] = [
     "4.5-IV0",
 ];
 
+/// Why a release or a `feature=level` argument is invalid. The messages are those of `kafka-features`.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum FeatureError {
+    #[error("Unknown metadata.version '{text}'. Supported metadata.version are: {}", NAMES.join(", "))]
+    UnknownRelease { text: String },
+    #[error("Can't parse feature=level string {text}: equals sign not found.")]
+    MissingLevel { text: String },
+    #[error("Can't parse feature=level string {text}: unable to parse {level} as a short.")]
+    MalformedLevel { text: String, name: String, level: String },
+    #[error("Unknown metadata.version {level}")]
+    UnknownMetadataVersion { level: i16 },
+    #[error("Unknown feature: {name}")]
+    UnknownFeature { name: String },
+    #[error("No feature:{name} with feature level {level}")]
+    UnknownLevel { name: &'static str, level: i16 },
+}
+
 /// A feature level: the `metadata.version` from which it is a new cluster's default, and its dependencies.
 struct Level {
     since: i16,
@@ -63,8 +80,8 @@ pub fn release_name(level: i16) -> Option<&'static str> {
     usize::try_from(level.checked_sub(OLDEST_LEVEL)?).ok().and_then(|index| NAMES.get(index)).copied()
 }
 
-/// The `metadata.version` level of a name such as `4.3-IV0`, or of a release such as `4.3` or `4.3.1`. The error is Kafka's message.
-pub fn metadata_version(text: &str) -> Result<i16, String> {
+/// The `metadata.version` level of a name such as `4.3-IV0`, or of a release such as `4.3` or `4.3.1`.
+pub fn metadata_version(text: &str) -> Result<i16, FeatureError> {
     // Ignore the patch version of a release such as `4.3.1`.
     let wanted = match text.split_once("-IV") {
         Some(_) => text.to_owned(),
@@ -74,21 +91,19 @@ pub fn metadata_version(text: &str) -> Result<i16, String> {
     let found = NAMES.iter().rposition(|name| *name == wanted || (*name != "4.5-IV0" && release(name)));
     match found.and_then(|index| i16::try_from(index).ok()) {
         Some(index) => Ok(index + OLDEST_LEVEL),
-        None => {
-            let names = NAMES.join(", ");
-            Err(format!("Unknown metadata.version '{text}'. Supported metadata.version are: {names}"))
-        }
+        None => Err(FeatureError::UnknownRelease { text: text.to_owned() }),
     }
 }
 
-/// Parses `feature=level`. The error is Kafka's message.
-pub fn name_and_level(text: &str) -> Result<(&str, i16), String> {
-    let (name, level) = text
-        .split_once('=')
-        .ok_or_else(|| format!("Can't parse feature=level string {text}: equals sign not found."))?;
+/// Parses `feature=level`.
+pub fn name_and_level(text: &str) -> Result<(&str, i16), FeatureError> {
+    let (name, level) =
+        text.split_once('=').ok_or_else(|| FeatureError::MissingLevel { text: text.to_owned() })?;
     let (name, level) = (name.trim(), level.trim());
-    let parsed = level.parse().map_err(|_| {
-        format!("Can't parse feature=level string {text}: unable to parse {level} as a short.")
+    let parsed = level.parse().map_err(|_| FeatureError::MalformedLevel {
+        text: text.to_owned(),
+        name: name.to_owned(),
+        level: level.to_owned(),
     })?;
     Ok((name, parsed))
 }
@@ -96,6 +111,14 @@ pub fn name_and_level(text: &str) -> Result<(&str, i16), String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_missing_level_is_distinguished_from_a_malformed_one() {
+        assert_eq!(name_and_level("a"), Err(FeatureError::MissingLevel { text: "a".into() }));
+        let malformed =
+            FeatureError::MalformedLevel { text: "a = x".into(), name: "a".into(), level: "x".into() };
+        assert_eq!(name_and_level("a = x"), Err(malformed));
+    }
 
     #[test]
     fn names_levels_and_defaults() {

@@ -83,8 +83,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
         Stop::Exit(1)
     };
     let values = parse(&parser, arguments).map_err(|halt| refused(halt, console))?;
-    let properties =
-        properties(&values, console).map_err(|why| refused(Halt::refused(&parser, why), console))?;
+    let properties = properties(&values, console)
+        .map_err(|thrown| refused(Halt::refused(&parser, thrown.text()), console))?;
     let config = producer_config(&properties)?;
     Ok(block_on(async |runtime| {
         let producer = Producer::new(&runtime, config);
@@ -92,8 +92,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     }))
 }
 
-/// Builds the producer's properties from the command-line options. An error is a usage message.
-fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String, String>, String> {
+/// Builds the producer's properties from the command-line options. The caller prints an error with the usage.
+fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String, String>, Thrown> {
     let serializer = "org.apache.kafka.common.serialization.StringSerializer";
     let acks = values.text("acks").unwrap_or_default();
     let servers = values.text("bootstrapServer").unwrap_or_default();
@@ -109,7 +109,9 @@ fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String,
     .collect();
     let (old, new) = (values.text("producer.config"), values.text("commandConfigFile"));
     if old.is_some() && new.is_some() {
-        return Err("Options --producer.config and --command-config are mutually exclusive.".to_owned());
+        return Err(Thrown::illegal_argument(
+            "Options --producer.config and --command-config are mutually exclusive.",
+        ));
     }
     if old.is_some() {
         console.line(
@@ -117,7 +119,7 @@ fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String,
         );
     }
     if let Some(file) = old.or(new) {
-        properties.extend(load_client_properties(&file).map_err(|thrown| thrown.text().to_owned())?);
+        properties.extend(load_client_properties(&file)?);
     }
     Ok(properties)
 }

@@ -42,9 +42,10 @@ impl Aws {
         request_timeout: Duration,
         environment: &Environment,
     ) -> Result<Self> {
-        let region = config.find_region(environment)?;
+        let region = config.find_region(environment, service.process_name)?;
         let options = config.options(context, request_timeout)?;
-        let mut credentials = Source::find(config, environment, &region)?.provider(options.proxy.clone())?;
+        let mut credentials = Source::find(config, environment, &region, service.process_name)?
+            .provider(options.proxy.clone())?;
         if config.role.arn.is_some() {
             // Use a separate HTTP client for STS, as for web identity credentials: the connector's endpoint and CAs do not apply to STS.
             let options = Options {

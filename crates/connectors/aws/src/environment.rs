@@ -68,7 +68,9 @@ impl Environment {
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied && self.get(variable).is_none() => {
                 Ok(String::new())
             }
-            Err(error) => Err(ConnectError::config(format!("Cannot read {path}: {error}"))),
+            Err(error) => {
+                Err(ConnectError::config(format!("Cannot read {path}: {error}")).with_source(error))
+            }
         }
     }
 }

@@ -25,6 +25,7 @@ const SERVICE: Service = Service {
     endpoint_setting: "endpoint",
     provider_prefix: "provider",
     proxy_prefix: "proxy",
+    process_name: "worker",
 };
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
 

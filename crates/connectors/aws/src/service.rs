@@ -30,6 +30,8 @@ pub struct Service {
     pub provider_prefix: &'static str,
     /// The prefix of the connector's proxy settings, whose names end in `.url`, `.user` and `.password`.
     pub proxy_prefix: &'static str,
+    /// The word for this process in errors about its environment, such as `worker`.
+    pub process_name: &'static str,
 }
 
 settings! {
@@ -85,7 +87,7 @@ impl AwsConfig {
         Ok(())
     }
 
-    pub(crate) fn find_region(&self, environment: &Environment) -> Result<String> {
+    pub(crate) fn find_region(&self, environment: &Environment, process_name: &str) -> Result<String> {
         let variable = || environment.get("AWS_REGION").or_else(|| environment.get("AWS_DEFAULT_REGION"));
         let region = match self.region.as_deref().or_else(variable) {
             Some(region) => Some(region.to_owned()),
@@ -93,7 +95,7 @@ impl AwsConfig {
         };
         region.filter(|region| !region.is_empty() && check_region(region).is_ok()).ok_or_else(|| {
             ConnectError::config(format!(
-                "Set {}, or AWS_REGION for the worker, to a region",
+                "Set {}, or AWS_REGION for the {process_name}, to a region",
                 self.region.name
             ))
         })
@@ -118,7 +120,7 @@ pub(crate) fn endpoint(url: Option<&str>, service: &str, region: &str) -> Result
 }
 
 /// Checks that an AWS region name has only letters, digits, `-` and `_`, because it becomes part of a host name.
-fn check_region(region: &str) -> Result<(), String> {
+fn check_region(region: &str) -> Result<()> {
     let is_valid = region.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
-    if is_valid { Ok(()) } else { Err("Not the name of a region".to_owned()) }
+    if is_valid { Ok(()) } else { Err(ConnectError::config("Not the name of a region")) }
 }

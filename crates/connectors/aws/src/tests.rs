@@ -23,6 +23,7 @@ const SERVICE: Service = Service {
     endpoint_setting: "endpoint",
     provider_prefix: "provider",
     proxy_prefix: "proxy",
+    process_name: "worker",
 };
 const FUTURE: &str = "2999-01-01T00:00:00Z";
 
@@ -206,7 +207,8 @@ async fn a_refused_web_identity_is_fatal_and_its_token_is_not_shown() {
 /// This test makes no network request, because `Source::find` only selects a credential source.
 #[test]
 fn container_addresses_and_incomplete_keys_are_checked() {
-    let find = |name, value| Source::find(&config(&[]), &environment(&[(name, value)]), "eu-west-1");
+    let find =
+        |name, value| Source::find(&config(&[]), &environment(&[(name, value)]), "eu-west-1", "worker");
     let relative = find("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/id");
     assert!(matches!(relative, Ok(Source::Container(container)) if container.url.path() == "/v2/id"));
     assert!(find("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://credentials.invalid/").is_err());

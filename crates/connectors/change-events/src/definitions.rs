@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use headwater_connect_data::transforms::Adjustment;
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, FromSetting, Named, Properties, RawValue, Setting, Validator, choices, settings,
+    ConfigDef, ConfigProblem, ConnectError, FromSetting, Named, Properties, RawValue, Setting, Validator,
+    choices, settings,
 };
 
 use crate::patterns::Patterns;
@@ -13,7 +14,7 @@ use crate::patterns::Patterns;
 pub fn topic_part(name: &str) -> Setting {
     let check = |part: &str| match part.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c)) {
         true => Ok(()),
-        false => Err("Only letters, digits, hyphens, dots and underscores are allowed".to_owned()),
+        false => Err(ConnectError::config("Only letters, digits, hyphens, dots and underscores are allowed")),
     };
     Setting::string(name).validator(Validator::Custom(check))
 }

@@ -3,7 +3,8 @@
 use std::fmt::Display;
 
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, Declaration, FromSetting as _, SchemaBuilder, Setting, Value,
+    ConfigDef, ConfigProblem, ConnectError, Declaration, FromSetting as _, Result, SchemaBuilder, Setting,
+    Value,
 };
 use md5::{Digest as _, Md5};
 use ring::digest;
@@ -90,9 +91,9 @@ struct Rule {
 impl Rule {
     /// Parses a column mapping rule. `arguments` is the suffix of the setting's name, such as `10.chars`, and `names` is the setting's
     /// list of patterns.
-    fn parse(kind: RuleKind, arguments: &str, names: &str) -> Result<Self, String> {
+    fn parse(kind: RuleKind, arguments: &str, names: &str) -> Result<Self> {
         let length = arguments.strip_suffix(".chars").and_then(|digits| digits.parse().ok());
-        let length = length.ok_or("The name must end with a length and .chars");
+        let length = length.ok_or_else(|| ConnectError::config("The name must end with a length and .chars"));
         let mapper = match kind {
             RuleKind::Truncate => Mapper::Truncate(length?),
             RuleKind::Mask => Mapper::Mask("*".repeat(MAX_MASK_LENGTH.min(length?)).into()),
@@ -193,9 +194,10 @@ impl Mapper {
 
 impl SaltedHash {
     /// Parses a column hashing rule of the form `[v2.]ALGORITHM.with.salt.SALT`.
-    fn parse(name: &str) -> Result<Self, &'static str> {
-        let (algorithm, salt) =
-            name.split_once(".with.salt.").ok_or("The name must end with .with.salt.SALT")?;
+    fn parse(name: &str) -> Result<Self> {
+        let (algorithm, salt) = name
+            .split_once(".with.salt.")
+            .ok_or_else(|| ConnectError::config("The name must end with .with.salt.SALT"))?;
         let is_version_1 = !algorithm.starts_with("v2.");
         let algorithm =
             match algorithm.trim_start_matches("v2.").to_ascii_uppercase().replace('-', "").as_str() {
@@ -204,7 +206,11 @@ impl SaltedHash {
                 "SHA256" => Some(&digest::SHA256),
                 "SHA384" => Some(&digest::SHA384),
                 "SHA512" => Some(&digest::SHA512),
-                _ => return Err("The algorithm must be MD5, SHA-1, SHA-256, SHA-384 or SHA-512"),
+                _ => {
+                    return Err(ConnectError::config(
+                        "The algorithm must be MD5, SHA-1, SHA-256, SHA-384 or SHA-512",
+                    ));
+                }
             };
         Ok(Self { algorithm, salt: salt.to_owned(), is_version_1, max_length: usize::MAX })
     }

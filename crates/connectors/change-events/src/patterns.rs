@@ -1,7 +1,7 @@
 //! Debezium's include and exclude lists, and its rules for names.
 
 use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{ConfigProblem, Named, parsed_by};
+use headwater_connect_data::{ConfigProblem, Named, Result, parsed_by};
 use regex::Regex;
 
 /// A list of case-insensitive regular expressions, each of which is matched against a whole name.
@@ -12,12 +12,12 @@ parsed_by!(Patterns, Patterns::parse);
 
 impl Patterns {
     /// Parses a comma-separated list of patterns. A backslash escapes a comma.
-    pub fn parse(list: &str) -> Result<Self, String> {
+    pub fn parse(list: &str) -> Result<Self> {
         let list = list.replace("\\,", "\0");
         Self::new(list.split(',').map(|item| item.replace('\0', ",")))
     }
 
-    pub fn new(items: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, String> {
+    pub fn new(items: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self> {
         let items = items.into_iter().filter(|item| !item.as_ref().trim().is_empty());
         items
             .map(|item| full_match_regex(&format!("(?i){}", item.as_ref().trim())))

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::mem;
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_connector_api::{Context, Fields};
 use serde::{Deserialize, Serialize};
 use tracing::info;
@@ -239,5 +239,6 @@ impl Signal {
 }
 
 fn patterns<'a>(names: impl IntoIterator<Item = &'a String>) -> Result<Patterns> {
-    Patterns::new(names.into_iter().map(|name| name.replace(['"', '`'], ""))).map_err(ConnectError::data)
+    Patterns::new(names.into_iter().map(|name| name.replace(['"', '`'], "")))
+        .map_err(|error| error.with_kind(ErrorKind::Data))
 }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use regex_syntax::hir::{Class, ClassUnicode, ClassUnicodeRange, Hir, HirKind};
 
 use crate::random::Random;
@@ -25,7 +25,7 @@ impl Pattern {
     pub fn parse(regex: &str) -> Result<Self> {
         Self::from_hir(
             &regex_syntax::parse(regex)
-                .map_err(|error| ConnectError::config(error.to_string()).with_source(error))?,
+                .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?,
         )
     }
 

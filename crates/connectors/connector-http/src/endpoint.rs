@@ -108,14 +108,14 @@ impl FromSetting for Statuses {
     }
 }
 
-fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>, String> {
+fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>> {
     let range = |item: &str| {
         let (first, last) = item.split_once('-').unwrap_or((item, item));
         Some(first.trim().parse().ok()?..=if last.is_empty() { u16::MAX } else { last.trim().parse().ok()? })
     };
     let ranges =
         text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(range).collect::<Option<_>>();
-    ranges.ok_or_else(|| "it must be statuses and ranges, such as 404,500-".to_owned())
+    ranges.ok_or_else(|| ConnectError::config("it must be statuses and ranges, such as 404,500-"))
 }
 
 /// Converts an error to a validation problem of `setting`.

@@ -1,6 +1,6 @@
 //! Settings with `${name}` variables, and the escaping of their values.
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_http_client::header::{HeaderMap, HeaderName, HeaderValue};
 use headwater_http_client::{Url, parse_url, push_encoded};
 
@@ -80,7 +80,7 @@ impl UrlTemplate {
         {
             return Err(ConnectError::data("A segment of the URL's path would be empty, \".\" or \"..\""));
         }
-        parse_url(&text).map_err(|error| ConnectError::data(error.message()))
+        parse_url(&text).map_err(|error| error.with_kind(ErrorKind::Data))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The `connection.*` settings that the JDBC sink and source connectors share.
 
 use headwater_connect_data::{
-    ConfigProblem, FromSetting, Properties, RawValue, Secret, Setting, Validator, settings,
+    ConfigProblem, ConnectError, FromSetting, Properties, RawValue, Secret, Setting, Validator, settings,
 };
 use headwater_connector_api::{Context, Problem};
 use headwater_database::Database;
@@ -50,7 +50,7 @@ pub(crate) fn database(config: &ConnectionConfig, context: &Context) -> Result<D
     };
     let driver = all.filter(|(name, value)| !is_own(name) && !value.is_empty());
     let driver: Vec<(&str, &str)> = driver.map(|(name, value)| (name, value.trim())).collect();
-    let resolve = |path: &std::path::Path| context.allowed_path(path).map_err(|error| error.to_string());
+    let resolve = |path: &std::path::Path| context.allowed_path(path);
     let database = Database::parse_with(config.url.expose(), &driver, &resolve);
     let database = database.map_err(|error| Problem::error(URL, format!("Invalid {URL}: {error}")))?;
     let user = config.user.as_deref().or(config.username.as_deref());
@@ -61,7 +61,9 @@ pub(crate) struct Zone(pub TimeZone);
 
 impl FromSetting for Zone {
     const VALIDATOR: Option<Validator> = Some(Validator::Custom(|name| {
-        TimeZone::get(name).map(drop).map_err(|_| "Not the name of a time zone".to_owned())
+        TimeZone::get(name)
+            .map(drop)
+            .map_err(|error| ConnectError::config("Not the name of a time zone").with_source(error))
     }));
 
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use headwater_aws::{AwsConfig, Service};
-use headwater_connect_data::{choices, settings};
+use headwater_connect_data::{ConnectError, Result, choices, settings};
 use headwater_connector_api::reporter::ReporterConfig;
 
 pub(crate) const FUNCTION_NAME: &str = "aws.lambda.function.name";
@@ -14,12 +14,13 @@ pub(crate) const SERVICE: Service = Service {
     endpoint_setting: "aws.lambda.endpoint.url",
     provider_prefix: "aws.credentials.provider",
     proxy_prefix: "aws.lambda.proxy",
+    process_name: "worker",
 };
 
-fn check_function_name(name: &str) -> Result<(), String> {
+fn check_function_name(name: &str) -> Result<()> {
     let is_valid = name.contains(|character: char| character.is_ascii_alphanumeric())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.:$".contains(&byte));
-    if is_valid { Ok(()) } else { Err("Not the name or ARN of a function".to_owned()) }
+    if is_valid { Ok(()) } else { Err(ConnectError::config("Not the name or ARN of a function")) }
 }
 
 choices! {

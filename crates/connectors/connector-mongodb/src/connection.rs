@@ -73,7 +73,7 @@ impl Deployment {
         context: &Context,
     ) -> Result<Self, Problem> {
         let invalid = |reason: &str| Problem::from(setting.invalid(reason));
-        let mut uri = parse_uri(setting.expose()).map_err(|reason| invalid(&reason))?;
+        let mut uri = parse_uri(setting.expose()).map_err(|reason| invalid(reason.message()))?;
         let mechanism = uri.credential.as_ref().and_then(|credential| credential.mechanism.as_ref());
         if mechanism == Some(&AuthMechanism::MongoDbOidc) {
             return Err(invalid(
@@ -156,14 +156,14 @@ pub struct Connection {
 }
 
 /// Parses a MongoDB connection string. The driver's error messages quote their input, so the reported error comes from parsing a copy
-/// without the real user name and password.
-fn parse_uri(text: &str) -> Result<ConnectionString, String> {
+/// without the real user name and password, and has no source.
+fn parse_uri(text: &str) -> Result<ConnectionString> {
     ConnectionString::parse(text).map_err(|error| {
-        let Some((before, hosts)) = text.rsplit_once('@') else { return error.kind.to_string() };
+        let Some((before, hosts)) = text.rsplit_once('@') else { return ConnectError::config(error.kind.to_string()) };
         let scheme = if before.starts_with("mongodb+srv://") { "mongodb+srv" } else { "mongodb" };
         match ConnectionString::parse(format!("{scheme}://user:password@{hosts}")) {
-            Err(error) => error.kind.to_string(),
-            Ok(_) => "it must start with mongodb:// or mongodb+srv://, and user and password must be percent-encoded.".to_owned(),
+            Err(error) => ConnectError::config(error.kind.to_string()),
+            Ok(_) => ConnectError::config("it must start with mongodb:// or mongodb+srv://, and user and password must be percent-encoded."),
         }
     })
 }

@@ -7,6 +7,19 @@ use crate::settings::{Placement, Settings};
 /// Kafka's limit for the name of a topic.
 const MAX_TOPIC_BYTES: usize = 249;
 
+/// The reason why an outbox row cannot be converted to a record.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum EventError {
+    #[error("The column that chooses the topic is null.")]
+    NullRoute,
+    #[error("{topic:?} is not a valid name for a topic.")]
+    InvalidTopic { topic: String },
+    #[error("The column {column:?} has no partition number.")]
+    InvalidPartition { column: String },
+    #[error("The payload is not valid UTF-8.")]
+    InvalidPayload(#[source] std::str::Utf8Error),
+}
+
 pub(crate) struct Event {
     pub sequence: i64,
     /// The number of failed attempts to send the event.
@@ -24,7 +37,7 @@ pub(crate) struct Event {
 
 impl Event {
     /// Converts the outbox event to a record, or returns the reason why it is invalid.
-    pub(crate) fn to_record(&self, settings: &Settings) -> Result<Record, String> {
+    pub(crate) fn to_record(&self, settings: &Settings) -> Result<Record, EventError> {
         let payload =
             self.payload.as_deref().filter(|it| !(settings.sends_tombstones && it.trim_ascii().is_empty()));
         let value = match payload {
@@ -45,7 +58,7 @@ impl Event {
                         .map(|value| value.parse().ok().filter(|number| *number >= 0).ok_or(()));
                     record.partition = partition
                         .transpose()
-                        .map_err(|()| format!("The column {column:?} has no partition number."))?;
+                        .map_err(|()| EventError::InvalidPartition { column: column.clone() })?;
                 }
             }
         }
@@ -54,23 +67,23 @@ impl Event {
 
     /// The event's topic, derived from its routing column. As in Debezium, a value that the routing pattern does not match is used
     /// unchanged.
-    fn topic(&self, settings: &Settings) -> Result<String, String> {
-        let route = self.route.as_deref().ok_or("The column that chooses the topic is null.")?;
+    fn topic(&self, settings: &Settings) -> Result<String, EventError> {
+        let route = self.route.as_deref().ok_or(EventError::NullRoute)?;
         let topic = settings.topic_pattern.replace(route, &settings.topic_replacement);
         let has_valid_characters =
             topic.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
         if !has_valid_characters || topic.len() > MAX_TOPIC_BYTES || ["", ".", ".."].contains(&&*topic) {
-            return Err(format!("{:?} is not a valid name for a topic.", format!("{topic:.300}")));
+            return Err(EventError::InvalidTopic { topic: format!("{topic:.300}") });
         }
         Ok(topic.into_owned())
     }
 }
 
-pub(crate) fn payload_value(payload: &[u8], as_bytes: bool) -> Result<SchemaAndValue, &'static str> {
+pub(crate) fn payload_value(payload: &[u8], as_bytes: bool) -> Result<SchemaAndValue, EventError> {
     if as_bytes {
         return Ok(SchemaAndValue::new(Schema::required(SchemaType::Bytes), payload));
     }
-    std::str::from_utf8(payload).map(SchemaAndValue::string).map_err(|_| "The payload is not valid UTF-8.")
+    std::str::from_utf8(payload).map(SchemaAndValue::string).map_err(EventError::InvalidPayload)
 }
 
 pub(crate) fn text(value: Option<&str>) -> SchemaAndValue {

@@ -37,8 +37,8 @@ pub(crate) fn body(table: &TableName, event: &Event, error: &str) -> String {
 pub(crate) struct Webhook(Url);
 
 impl Webhook {
-    pub(crate) fn parse(url: &str) -> Result<Self, String> {
-        parse_url(url).map(Self).map_err(|error| error.to_string())
+    pub(crate) fn parse(url: &str) -> Result<Self> {
+        parse_url(url).map(Self)
     }
 
     /// Starts a task that posts notifications to the webhook, so that a slow webhook does not delay the outbox relay. The task ends after

@@ -125,7 +125,7 @@ impl Relay {
         for (index, event) in events.iter().enumerate() {
             match event.to_record(&self.settings) {
                 Ok(record) => records.push(record),
-                Err(message) => failures.push(RecordFailure { index, message }),
+                Err(error) => failures.push(RecordFailure { index, message: error.to_string() }),
             }
         }
         if !failures.is_empty() {

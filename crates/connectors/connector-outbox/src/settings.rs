@@ -1,5 +1,6 @@
 //! The relay's settings. Those for columns and routing have the names and defaults of Debezium's event router.
 
+use std::error::Error;
 use std::path::Path;
 use std::time::Duration;
 
@@ -136,16 +137,16 @@ pub(crate) struct Settings {
 impl Settings {
     pub(crate) fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
         let config = RelayConfig::declaration().parse(properties)?;
-        let invalid = |setting: &'static str| {
-            move |why: String| Problem::error(setting, format!("Invalid {setting}: {why}"))
-        };
-        let resolve = |path: &Path| context.allowed_path(path).map_err(|error| error.to_string());
-        let database = Database::parse(config.url.expose(), &resolve)
-            .map_err(|error| invalid(URL)(error.to_string()))?;
+        let invalid =
+            |setting: &str, error: &dyn Error| Problem::error(setting, format!("Invalid {setting}: {error}"));
+        let resolve = |path: &Path| context.allowed_path(path);
+        let database =
+            Database::parse(config.url.expose(), &resolve).map_err(|error| invalid(URL, &error))?;
         let database =
             database.or_credentials(config.user.as_deref(), config.password.as_ref().map(Secret::expose));
         Ok(Self {
-            table: TableName::parse(&config.table, database.dialect()).map_err(invalid(TABLE))?,
+            table: TableName::parse(&config.table, database.dialect())
+                .map_err(|error| invalid(TABLE, &error))?,
             database,
             deletes_rows: config.sent_rows == SentRows::Delete,
             poll_interval: config.poll_interval,
@@ -155,7 +156,7 @@ impl Settings {
                 .iter()
                 .map(|entry| placement(entry))
                 .collect::<Result<_, _>>()
-                .map_err(invalid(PLACEMENT))?,
+                .map_err(|error| invalid(PLACEMENT, &error))?,
             topic_pattern: config.topic_pattern,
             topic_replacement: brace_group_numbers(&config.topic_replacement),
             sends_tombstones: config.sends_tombstones,
@@ -165,7 +166,7 @@ impl Settings {
                 .webhook
                 .map(|url| Webhook::parse(url.expose()))
                 .transpose()
-                .map_err(invalid(WEBHOOK))?,
+                .map_err(|error| invalid(WEBHOOK, &error))?,
             columns: config.columns,
             notification_topic: config.notification_topic,
             backoff: Backoff::new(config.first_backoff_ms, config.max_backoff_ms),
@@ -195,11 +196,13 @@ impl Settings {
     }
 }
 
-fn placement(entry: &str) -> Result<(String, Placement), String> {
+fn placement(entry: &str) -> Result<(String, Placement)> {
     match entry.split(':').collect::<Vec<_>>()[..] {
         [column, "header"] => Ok((column.to_owned(), Placement::Header(column.into()))),
         [column, "header", name] => Ok((column.to_owned(), Placement::Header(name.into()))),
         [column, "partition", ..] => Ok((column.to_owned(), Placement::Partition)),
-        _ => Err(format!("{entry:?} is not COLUMN:header, COLUMN:header:NAME or COLUMN:partition")),
+        _ => Err(ConnectError::config(format!(
+            "{entry:?} is not COLUMN:header, COLUMN:header:NAME or COLUMN:partition"
+        ))),
     }
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use headwater_change_events::list;
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_connector_api::Context;
 use tracing::info;
 
@@ -82,7 +82,7 @@ impl<'a> Setup<'a> {
                 )));
             }
             // Return a retriable error, because another connector has made the same change to the publication concurrently.
-            Err(error) => return Err(ConnectError::retriable(error.message())),
+            Err(error) => return Err(error.with_kind(ErrorKind::Retriable)),
         }
         Ok(())
     }

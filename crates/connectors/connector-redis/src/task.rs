@@ -161,6 +161,7 @@ fn classify(error: RedisError) -> ConnectError {
             ConnectError::fatal(format!("{message}. Redis Cluster is not supported."))
         }
         Some(code) if TRANSIENT_CODES.contains(&code) => ConnectError::retriable(message),
+        // Redis has no error code for its client limit.
         _ if error.is_io_error() || message.contains("max number of clients") => {
             ConnectError::retriable(message)
         }

@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use headwater_aws::{Aws, AwsConfig, ErrorCode, Service, connect_error};
-use headwater_connect_data::{ConnectError, Result, Secret, choices, settings};
+use headwater_connect_data::{ConnectError, ErrorKind, Result, Secret, choices, settings};
 use headwater_connector_api::{Context, Problem};
 use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::list::{PaginatedListOptions, PaginatedListStore};
@@ -30,21 +30,22 @@ const SERVICE: Service = Service {
     endpoint_setting: "store.url",
     provider_prefix: "s3.credentials.provider",
     proxy_prefix: "s3.proxy",
+    process_name: "worker",
 };
 /// The timeout of an S3 request, long enough to send a multipart upload part of the default size at 1 Mbit/s.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
 /// S3's limit on the parts of a multipart upload.
 const MAX_PARTS: usize = 10_000;
 
-fn check_name(name: &str) -> Result<(), String> {
+fn check_name(name: &str) -> Result<()> {
     let is_valid = name.starts_with(|first: char| first.is_ascii_alphanumeric())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
-    if is_valid { Ok(()) } else { Err("Not the name of a bucket".to_owned()) }
+    if is_valid { Ok(()) } else { Err(ConnectError::config("Not the name of a bucket")) }
 }
 
-fn check_customer_key(key: &str) -> Result<(), String> {
+fn check_customer_key(key: &str) -> Result<()> {
     let is_valid = key.is_empty() || STANDARD.decode(key).is_ok_and(|key| key.len() == 32);
-    if is_valid { Ok(()) } else { Err("Not 256 bits in base64".to_owned()) }
+    if is_valid { Ok(()) } else { Err(ConnectError::config("Not 256 bits in base64")) }
 }
 
 choices! {
@@ -64,7 +65,7 @@ settings! {
         /// The prefix of all object keys. It may be empty.
         key_prefix: String = string("topics.dir")
             .default("topics")
-            .checked_by(|path| key::parse(path).map(drop).map_err(|error| error.to_string()));
+            .checked_by(|path| key::parse(path).map(drop).map_err(|error| error.with_kind(ErrorKind::Config)));
         .only("directory.delim", "/", "keys are separated by slashes");
         /// Whether the bucket's name is in the path of a request, and not in the host name.
         is_path_style: bool = boolean("s3.path.style.access.enabled").default(true).low();
@@ -155,7 +156,7 @@ impl Bucket {
             builder = builder.with_checksum_algorithm(checksum);
         }
         let store = with_encryption(builder, config).build();
-        store.map(Self).map_err(|error| ConnectError::config(error.to_string()).with_source(error))
+        store.map(Self).map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
     }
 
     /// Tests access to the bucket by listing one object, which detects wrong credentials, a wrong region and a missing bucket.

@@ -142,7 +142,8 @@ impl CommitLog {
         }
         let key = self.key(start_offset);
         let Some(bytes) = bucket.get(&key).await? else { return Ok(None) };
-        let invalid = |error| ConnectError::data(format!("The commit {key} is invalid: {error}"));
+        let invalid =
+            |error| ConnectError::data(format!("The commit {key} is invalid: {error}")).with_source(error);
         let Versioned { version } = serde_json::from_slice(&bytes).map_err(invalid)?;
         if version != VERSION {
             return Err(ConnectError::fatal(format!(

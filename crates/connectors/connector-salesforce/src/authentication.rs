@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use headwater_connect_data::{ConnectError, Named, Result, Secret};
+use headwater_connect_data::{ConnectError, ErrorKind, Named, Result, Secret};
 use headwater_connector_api::{Context, Problem, now_ms};
 use headwater_tls::{Identity, MAX_STORE_BYTES};
 use rustls::SignatureScheme;
@@ -74,12 +74,14 @@ impl Grant {
     }
 }
 
-fn signer(store: &[u8], password: Option<&str>) -> Result<Box<dyn Signer>, Box<dyn std::error::Error>> {
+fn signer(store: &[u8], password: Option<&str>) -> Result<Box<dyn Signer>> {
     const RS256: &[SignatureScheme] = &[SignatureScheme::RSA_PKCS1_SHA256];
 
     let identity = match std::str::from_utf8(store) {
-        Ok(_) => Identity::pem(store, store, password)?,
-        Err(_) => Identity::java(store, password.unwrap_or_default(), None)?,
+        Ok(_) => Identity::pem(store, store, password),
+        Err(_) => Identity::java(store, password.unwrap_or_default(), None),
     };
-    Ok(identity.resolve(&[], RS256).and_then(|it| it.key.choose_scheme(RS256)).ok_or("it has no RSA key")?)
+    let identity = identity.map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
+    let signer = identity.resolve(&[], RS256).and_then(|it| it.key.choose_scheme(RS256));
+    signer.ok_or_else(|| ConnectError::config("it has no RSA key"))
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{Named, Secret, choices, settings};
+use headwater_connect_data::{ConnectError, Named, Result, Secret, choices, settings};
 use headwater_connector_api::{Fields, FilePath};
 use headwater_http_client::{TlsConfig, check_url};
 
@@ -16,21 +16,21 @@ pub(crate) const MAX_WAIT: &str = "salesforce.transaction.wait.max.ms";
 pub(crate) const MAX_USAGE: &str = "salesforce.api.usage.max.percent";
 pub(crate) const DEFAULT_VERSION: f32 = 62.0;
 
-fn require(holds: bool, otherwise: &str) -> Result<(), String> {
-    if holds { Ok(()) } else { Err(otherwise.to_owned()) }
+fn require(holds: bool, otherwise: &str) -> Result<()> {
+    if holds { Ok(()) } else { Err(ConnectError::config(otherwise)) }
 }
 
 /// Checks that a Salesforce API name has only letters, digits and `_`, because it is inserted into URLs and queries.
-fn check_name(text: &str) -> Result<(), String> {
+fn check_name(text: &str) -> Result<()> {
     let is_name = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
     require(is_name, "it must be an API name, such as Account or Order__c")
 }
 
-fn check_date(text: &str) -> Result<(), String> {
+fn check_date(text: &str) -> Result<()> {
     require(text.is_empty() || parse_date(text).is_some(), "it must be like 2024-01-31")
 }
 
-fn check_version(text: &str) -> Result<(), String> {
+fn check_version(text: &str) -> Result<()> {
     require(text.parse::<f32>().is_ok_and(|it| it >= 29.0) || text == "latest", "it must be like 62.0")
 }
 

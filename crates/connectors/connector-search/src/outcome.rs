@@ -24,7 +24,7 @@ const MALFORMED_TYPES: [&str; 12] = [
     "x_content_parse_exception",
 ];
 /// The message prefixes of an `illegal_argument_exception` that affects every document sent to an index, rather than one invalid
-/// document.
+/// document. The server has no separate error types for them.
 const INDEX_REASONS: [&str; 3] =
     ["no write index is defined", "pipeline with id", "only write ops with an op_type of create"];
 

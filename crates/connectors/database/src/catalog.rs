@@ -4,7 +4,7 @@ use std::fmt;
 
 use headwater_macros::boxed;
 
-use crate::{Cell, Connection, Dialect, Error, Result};
+use crate::{Cell, Connection, Dialect, Error, NameError, Result};
 
 /// The name of a table or view.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -20,7 +20,7 @@ impl TableName {
     ///
     /// # Errors
     /// There are more than three parts, or one is not a valid identifier.
-    pub fn parse(text: &str, dialect: Dialect) -> std::result::Result<Self, String> {
+    pub fn parse(text: &str, dialect: Dialect) -> std::result::Result<Self, NameError> {
         let (mut parts, mut part, mut quote) = (Vec::new(), String::new(), None);
         let mut characters = text.chars().peekable();
         while let Some(c) = characters.next() {
@@ -33,7 +33,7 @@ impl TableName {
             }
         }
         if parts.len() > 2 {
-            return Err(format!("the table name {text:?} has more than three parts"));
+            return Err(NameError::TooManyParts(text.to_owned()));
         }
         let table = Self { schema: parts.pop(), name: part };
         table.schema.iter().chain([&table.name]).try_for_each(|part| dialect.check_identifier(part))?;

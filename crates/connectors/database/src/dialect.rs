@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 
-use crate::{Cell, TableName};
+use crate::{Cell, NameError, TableName};
 
 /// A variant of SQL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ impl Dialect {
     ///
     /// # Errors
     /// The name is empty, has a NUL or is too long; PostgreSQL would silently shorten it.
-    pub fn check_identifier(self, name: &str) -> Result<(), String> {
+    pub fn check_identifier(self, name: &str) -> Result<(), NameError> {
         let is_too_long = match self {
             Self::Postgres => name.len() > 63,
             Self::MySql => name.chars().count() > 64,
@@ -62,9 +62,9 @@ impl Dialect {
         let is_refused_by_mysql =
             self == Self::MySql && (name.ends_with(' ') || name.chars().any(|c| c > '\u{ffff}'));
         if is_too_long {
-            Err(format!("the name {name:?} is too long for a table or a column"))
+            Err(NameError::TooLong(name.to_owned()))
         } else if name.is_empty() || name.contains('\0') || is_refused_by_mysql {
-            Err(format!("{name:?} is not a valid name for a table or a column"))
+            Err(NameError::Invalid(name.to_owned()))
         } else {
             Ok(())
         }

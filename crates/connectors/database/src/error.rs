@@ -18,6 +18,20 @@ pub enum ErrorKind {
     Fatal,
 }
 
+/// An invalid name of a table or a column. The caller knows whether a setting or a record is at fault.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NameError {
+    /// The name has more parts than `DATABASE.SCHEMA.TABLE`.
+    #[error("the table name {0:?} has more than three parts")]
+    TooManyParts(String),
+    /// The database would reject or truncate a name of this length.
+    #[error("the name {0:?} is too long for a table or a column")]
+    TooLong(String),
+    /// The name is empty, or has a character that the database rejects.
+    #[error("{0:?} is not a valid name for a table or a column")]
+    Invalid(String),
+}
+
 /// A failed database operation. Its source is the driver's error.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(transparent)]
@@ -36,6 +50,11 @@ impl Error {
     /// An error that needs a change of the configuration or of the database.
     pub fn fatal(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::Fatal, message)
+    }
+
+    /// A fatal error that has the message of `source`, and keeps it as its cause.
+    pub fn fatal_from(source: impl std::error::Error + Send + Sync + 'static) -> Self {
+        Self(ConnectError::from_source(ConnectErrorKind::Fatal, source))
     }
 
     /// Creates an error for a failure that may be temporary.

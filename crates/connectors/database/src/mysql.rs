@@ -129,7 +129,7 @@ fn identity(chain: &Path, settings: &TlsSettings) -> Result<ClientIdentity> {
         key => store.extend(key.unwrap_or_default()),
     }
     let pem = headwater_tls::key_store_as_pem(&store, password);
-    let pem = pem.map_err(|why| Error::fatal(format!("{}: {why}", chain.display())))?.into_bytes();
+    let pem = pem.map_err(|why| Error::fatal_from(why).context(chain.display()))?.into_bytes();
     Ok(ClientIdentity::new(pem.clone().into(), pem.into()))
 }
 

@@ -187,7 +187,7 @@ impl TlsSettings {
             Ok(pem) => Ok(pem.into()),
             // Pass a single DER certificate through unchanged, because the MySQL driver can read it.
             Err(_) if self.root_password.is_none() && store.first() == Some(&DER_SEQUENCE) => Ok(store),
-            Err(why) => Err(Error::fatal(format!("{}: {why}", path.display()))),
+            Err(why) => Err(Error::fatal_from(why).context(path.display())),
         }
     }
 

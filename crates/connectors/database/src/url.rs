@@ -11,7 +11,7 @@ use percent_encoding::percent_decode_str;
 use crate::{Address, Database, Error, Password, Result, ServerSettings, TlsMode};
 
 /// Turns the name of a file into the path to open, or says why the file is not allowed.
-pub type ResolveFile<'a> = &'a dyn Fn(&Path) -> std::result::Result<PathBuf, String>;
+pub type ResolveFile<'a> = &'a dyn Fn(&Path) -> headwater_connect_data::Result<PathBuf>;
 
 /// The lower-case names of JDBC URL parameters that can be ignored, because they affect neither data nor security in this implementation.
 const TUNING: &str = "allowmultiqueries allowpublickeyretrieval assumeminserverversion autoreconnect autosave binarytransfer \
@@ -61,7 +61,7 @@ fn sqlite(rest: &str, resolve: ResolveFile<'_>) -> Result<PathBuf> {
     if path.is_empty() || path.starts_with(':') {
         return Err(Error::fatal("a SQLite URL must name a file, as in jdbc:sqlite:orders.db"));
     }
-    let resolved = resolve(Path::new(path)).map_err(Error::fatal)?;
+    let resolved = resolve(Path::new(path)).map_err(Error::fatal_from)?;
     // Make the path absolute, because SQLite would read a relative name that begins with `file:` as a URI.
     std::path::absolute(resolved)
         .map_err(|error| Error::fatal(format!("cannot resolve {path}: {error}")).with_source(error))
@@ -156,7 +156,7 @@ fn apply(
     value: String,
     resolve: ResolveFile<'_>,
 ) -> Result<()> {
-    let file = || resolve(Path::new(&value)).map(Some).map_err(|why| Error::fatal(format!("{name}: {why}")));
+    let file = || resolve(Path::new(&value)).map(Some).map_err(|why| Error::fatal_from(why).context(name));
     let invalid =
         || Error::fatal(format!("the parameter {name} of the database URL has an unsupported value"));
     let flag = || value.to_ascii_lowercase().parse::<bool>().map_err(|_| invalid());

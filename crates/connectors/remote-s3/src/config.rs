@@ -4,7 +4,7 @@ use std::sync::Once;
 use std::time::Duration;
 
 use headwater_aws::{Aws, AwsConfig, Service};
-use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_connector_api::{Context, FileAccess};
 use headwater_http_client::parse_url;
 use object_store::aws::Checksum;
@@ -19,6 +19,7 @@ const SERVICE: Service = Service {
     endpoint_setting: "s3.endpoint.url",
     provider_prefix: "aws.credentials.provider",
     proxy_prefix: "s3.proxy",
+    process_name: "process",
 };
 /// The timeout for a single S3 request, such as for one page of an object listing. Callers may apply a shorter one.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
@@ -89,7 +90,7 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
         _ => builder.with_unsigned_payload(true),
     };
     Ok(Bucket {
-        client: builder.build().map_err(|error| ConnectError::config(error.to_string()))?,
+        client: builder.build().map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?,
         url: if is_path_style { format!("{}/{name}", aws.endpoint()) } else { virtual_host },
         attributes: attributes(settings)?,
         abort_warning: Once::new(),

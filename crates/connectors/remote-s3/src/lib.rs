@@ -21,6 +21,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures_util::future::BoxFuture;
+use headwater_connect_data::ConnectError;
 use headwater_remote::store::{ObjectStore, StoreError, StoreFuture};
 use headwater_runtime::Runtime;
 
@@ -48,14 +49,17 @@ impl S3Store {
     ///
     /// # Errors
     /// A setting is invalid or not supported, or a thread cannot be started.
-    pub fn new(runtime: &Runtime, settings: &BTreeMap<String, String>, prefix: &str) -> Result<Self, String> {
+    pub fn new(
+        runtime: &Runtime,
+        settings: &BTreeMap<String, String>,
+        prefix: &str,
+    ) -> Result<Self, ConnectError> {
         let mut workers = Vec::new();
         for _ in 0..runtime.cores().div_ceil(2).clamp(1, MAX_THREADS) {
-            // Replace "worker" with "process" in errors about regions and credentials, because those messages were written for Kafka
-            // Connect.
-            let bucket =
-                config::open(settings).map_err(|error| error.message().replace("worker", "process"))?;
-            let worker = Worker::start(runtime).map_err(|error| format!("cannot start a thread: {error}"))?;
+            let bucket = config::open(settings)?;
+            let worker = Worker::start(runtime).map_err(|error| {
+                ConnectError::fatal(format!("cannot start a thread: {error}")).with_source(error)
+            })?;
             workers.push((worker, Arc::new(bucket)));
         }
         Ok(Self { workers, next: AtomicUsize::new(0), prefix: prefix.to_owned() })

@@ -84,6 +84,16 @@ async fn a_refused_listing_of_uploads_is_not_an_error() {
 }
 
 #[test]
+fn an_error_quotes_the_invalid_value_unchanged() {
+    RealGround::start(&RealConfig::default()).unwrap().block_on(|runtime| async move {
+        let settings = [("s3.bucket.name", "logs"), ("s3.region", "worker/1")];
+        let settings = settings.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let error = S3Store::new(&runtime, &settings.into(), "").unwrap_err();
+        assert!(error.message().contains("worker/1"), "{error}");
+    });
+}
+
+#[test]
 fn a_worker_survives_a_panic_and_cancels_abandoned_requests() {
     RealGround::start(&RealConfig::default()).unwrap().block_on(|runtime| async move {
         let worker = Worker::start(&runtime).unwrap();

@@ -52,6 +52,11 @@ impl ConnectError {
         Self::new(ErrorKind::Fatal, message)
     }
 
+    /// An error that has the message of `source`, and keeps it as its cause.
+    pub fn from_source(kind: ErrorKind, source: impl Error + Send + Sync + 'static) -> Self {
+        Self::new(kind, source.to_string()).with_source(source)
+    }
+
     pub fn kind(&self) -> ErrorKind {
         self.kind
     }
@@ -114,7 +119,7 @@ impl fmt::Debug for ConnectError {
 
 impl From<headwater_java_regex::LimitError> for ConnectError {
     fn from(error: headwater_java_regex::LimitError) -> Self {
-        Self::data(error.to_string()).with_source(error)
+        Self::from_source(ErrorKind::Data, error)
     }
 }
 

@@ -78,8 +78,7 @@ impl Controller {
         let record = match &target.replicas {
             None => self.cancel_reassignment(topic, index, partition)?,
             Some(replicas) => {
-                self.check_assignment(replicas, None)
-                    .map_err(|message| ApiError::new(ErrorCode::InvalidReplicaAssignment, message))?;
+                self.check_assignment(replicas, None)?;
                 let target: Vec<NodeId> = replicas.iter().copied().map(NodeId).collect();
                 if !may_change_factor {
                     check_factor(partition, &target)?;

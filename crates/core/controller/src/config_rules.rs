@@ -35,9 +35,8 @@ impl Controller {
                     let message = "Default topic resources are not allowed.";
                     return Err(ApiError::new(ErrorCode::InvalidRequest, message));
                 }
-                topic_name::validate(&resource.name)
-                    .map_err(|message| ApiError::new(ErrorCode::InvalidTopicException, message))?;
-                self.validate_topic_configs(all).map_err(invalid_config)?;
+                topic_name::validate(&resource.name)?;
+                self.validate_topic_configs(all)?;
                 if self.state.image.topics.id_of(&resource.name).is_none() {
                     let message = format!("The topic '{}' does not exist.", resource.name);
                     return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, message));
@@ -56,7 +55,7 @@ impl Controller {
                     let message = "Default group resources are not allowed.";
                     return Err(ApiError::new(ErrorCode::InvalidRequest, message));
                 }
-                group::validate_all(all, &|key| self.effective_node_value(key)).map_err(invalid_config)?;
+                group::validate_all(all, &|key| self.effective_node_value(key))?;
                 all.get(DEAD_LETTER_TOPIC)
                     .map_or(Ok(()), |topic| self.check_dead_letter_topic(resource, topic))
             }
@@ -92,7 +91,7 @@ impl Controller {
         set: &BTreeMap<String, String>,
     ) -> Result<(), ApiError> {
         check_value_lengths(set.values())?;
-        self.validate_topic_configs(all).map_err(invalid_config)
+        Ok(self.validate_topic_configs(all)?)
     }
 
     fn check_broker_name(&self, name: &str) -> Result<(), ApiError> {

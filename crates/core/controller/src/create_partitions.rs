@@ -113,7 +113,7 @@ impl Controller {
         let refused = |message: String| ApiError::new(ErrorCode::InvalidReplicaAssignment, message);
         let mut partitions = Vec::with_capacity(assignments.len());
         for (index, assignment) in (first..).zip(assignments) {
-            self.check_assignment(&assignment.broker_ids, Some(factor)).map_err(refused)?;
+            self.check_assignment(&assignment.broker_ids, Some(factor))?;
             let replicas: Vec<NodeId> = assignment.broker_ids.iter().copied().map(NodeId).collect();
             let partition = self.new_partition(&replicas).ok_or_else(|| {
                 refused(format!(
@@ -134,8 +134,8 @@ impl Controller {
     ) -> Result<Vec<Partition>, ApiError> {
         let refused = |message: String| ApiError::new(ErrorCode::InvalidReplicationFactor, message);
         let replicas = i16::try_from(factor).map_err(|_| ApiError::of(ErrorCode::UnknownServerError))?;
-        let placed =
-            placement::place(additional, replicas, self.usable_brokers(), random).map_err(refused)?;
+        let placed = placement::place(additional, replicas, self.usable_brokers(), random)
+            .map_err(|error| refused(error.to_string()))?;
         let none_active = || {
             refused(format!(
                 "Unable to replicate the partition {factor} time(s): All brokers are currently fenced or in \

@@ -208,7 +208,7 @@ impl Controller {
                 return Err(invalid(ErrorCode::InvalidTopicException, message));
             }
         }
-        topic_name::validate(name).map_err(|message| invalid(ErrorCode::InvalidTopicException, message))
+        Ok(topic_name::validate(name)?)
     }
 
     fn check_configs(&self, topic: &CreatableTopic) -> Result<BTreeMap<String, String>, ApiError> {
@@ -260,8 +260,8 @@ impl Controller {
             let message = format!("Unable to replicate the partition {factor} time(s): {why}");
             invalid(ErrorCode::InvalidReplicationFactor, message)
         };
-        let placed =
-            placement::place(count, factor, self.usable_brokers(), random).map_err(|why| unable(&why))?;
+        let placed = placement::place(count, factor, self.usable_brokers(), random)
+            .map_err(|error| unable(&error.to_string()))?;
         let none_active = || unable("All brokers are currently fenced or in controlled shutdown.");
         placed.iter().map(|replicas| self.new_partition(replicas).ok_or_else(none_active)).collect()
     }
@@ -287,7 +287,7 @@ impl Controller {
                 let message = format!("Found multiple manual partition assignments for partition {index}");
                 return Err(refused(message));
             }
-            self.check_assignment(&assignment.broker_ids, factor).map_err(refused)?;
+            self.check_assignment(&assignment.broker_ids, factor)?;
             factor = Some(assignment.broker_ids.len());
             let replicas: Vec<NodeId> = assignment.broker_ids.iter().copied().map(NodeId).collect();
             let partition = self.new_partition(&replicas).ok_or_else(|| {

@@ -80,8 +80,11 @@ impl Controller {
     /// Checks everything that is set on a topic.
     ///
     /// # Errors
-    /// Kafka's message, for `INVALID_CONFIG`.
-    pub(crate) fn validate_topic_configs(&self, configs: &BTreeMap<String, String>) -> Result<(), String> {
+    /// The first rule that the configuration violates.
+    pub(crate) fn validate_topic_configs(
+        &self,
+        configs: &BTreeMap<String, String>,
+    ) -> Result<(), topic::TopicConfigError> {
         let overrides = configs.iter().map(|(key, value)| (key.clone(), Some(value.clone()))).collect();
         topic::validate_all(&overrides, &|key| self.effective_node_value(key))
     }

@@ -1,6 +1,11 @@
 //! An error that is returned to a client.
 
 use headwater_base::ErrorCode;
+use headwater_base::config::group::GroupConfigError;
+use headwater_base::config::remote::TieredConfigError;
+use headwater_base::config::topic::TopicConfigError;
+
+use crate::topic_name::InvalidTopicName;
 
 /// Error code and message of a response (`org.apache.kafka.common.requests.ApiError`).
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -28,6 +33,30 @@ impl ApiError {
     #[must_use]
     pub const fn of(code: ErrorCode) -> Self {
         Self { code, message: None }
+    }
+}
+
+impl From<InvalidTopicName> for ApiError {
+    fn from(error: InvalidTopicName) -> Self {
+        Self::new(ErrorCode::InvalidTopicException, error.to_string())
+    }
+}
+
+impl From<TopicConfigError> for ApiError {
+    fn from(error: TopicConfigError) -> Self {
+        Self::new(ErrorCode::InvalidConfig, error.to_string())
+    }
+}
+
+impl From<TieredConfigError> for ApiError {
+    fn from(error: TieredConfigError) -> Self {
+        Self::new(ErrorCode::InvalidConfig, error.to_string())
+    }
+}
+
+impl From<GroupConfigError> for ApiError {
+    fn from(error: GroupConfigError) -> Self {
+        Self::new(ErrorCode::InvalidConfig, error.to_string())
     }
 }
 

@@ -45,15 +45,22 @@ pub fn is_known(name: &str) -> bool {
     SUPPORTED.iter().any(|(feature, _)| *feature == name)
 }
 
+/// The error for enabling eligible leader replicas with a `metadata.version` that lacks them.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "{ELIGIBLE_LEADER_REPLICAS} could not be set to {level} because it depends on metadata.version level 23"
+)]
+pub struct UnmetDependency {
+    pub level: i16,
+}
+
 /// Checks that a feature level is compatible with `metadata.version` (`Feature.validateVersion`).
 ///
 /// # Errors
-/// Kafka's message.
-pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Result<(), String> {
+/// The level needs a later `metadata.version`.
+pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Result<(), UnmetDependency> {
     if name == ELIGIBLE_LEADER_REPLICAS && level > 0 && !version.has_eligible_leader_replicas() {
-        return Err(format!(
-            "{name} could not be set to {level} because it depends on metadata.version level 23"
-        ));
+        return Err(UnmetDependency { level });
     }
     Ok(())
 }

@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
-use headwater_base::{LeaderEpoch, NodeId};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId};
 use headwater_metadata::{BrokerRegistration, LeaderRecoveryState, Partition};
 
+use crate::error::ApiError;
 use crate::placement::UsableBroker;
 use crate::state::Controller;
 
@@ -46,29 +47,30 @@ impl Controller {
     /// Validates a manual replica assignment (`ReplicationControlManager.validateManualPartitionAssignment`).
     ///
     /// # Errors
-    /// Kafka's message, for `INVALID_REPLICA_ASSIGNMENT`.
-    pub(crate) fn check_assignment(&self, replicas: &[i32], factor: Option<usize>) -> Result<(), String> {
+    /// `INVALID_REPLICA_ASSIGNMENT`, with Kafka's message.
+    pub(crate) fn check_assignment(&self, replicas: &[i32], factor: Option<usize>) -> Result<(), ApiError> {
+        let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
         if replicas.is_empty() {
-            return Err("The manual partition assignment includes an empty replica list.".to_owned());
+            return invalid("The manual partition assignment includes an empty replica list.".to_owned());
         }
         let mut brokers = replicas.to_vec();
         brokers.sort_unstable();
         let mut previous = None;
         for id in &brokers {
             if self.state.image.cluster.broker(NodeId(*id)).is_none() {
-                return Err(format!(
+                return invalid(format!(
                     "The manual partition assignment includes broker {id}, but no such broker is registered."
                 ));
             }
             if previous == Some(id) {
-                return Err(format!(
+                return invalid(format!(
                     "The manual partition assignment includes the broker {id} more than once."
                 ));
             }
             previous = Some(id);
         }
         match factor {
-            Some(factor) if factor != brokers.len() => Err(format!(
+            Some(factor) if factor != brokers.len() => invalid(format!(
                 "The manual partition assignment includes a partition with {} replica(s), but this is not consistent \
                  with previous partitions, which have {factor} replica(s).",
                 brokers.len()

@@ -144,36 +144,42 @@ impl RackList {
     }
 }
 
+/// Why replicas cannot be placed, with Kafka's message for `INVALID_REPLICATION_FACTOR`.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PlacementError {
+    #[error("Invalid replication factor {replication_factor}: the replication factor must be positive.")]
+    FactorNotPositive { replication_factor: i16 },
+    #[error("All brokers are currently fenced, or have all their log directories cordoned.")]
+    AllFenced,
+    #[error(
+        "The target replication factor of {replicas} cannot be reached because only {brokers} broker(s) are registered \
+         or some brokers have all their log directories cordoned."
+    )]
+    TooFewBrokers { replicas: usize, brokers: usize },
+}
+
 /// Assigns replicas to `partitions` new partitions. Each replica list starts with the leader.
 ///
 /// # Errors
-/// Kafka's message, for `INVALID_REPLICATION_FACTOR`.
+/// The usable brokers cannot provide the replication factor.
 pub(crate) fn place(
     partitions: usize,
     replication_factor: i16,
     brokers: impl Iterator<Item = UsableBroker>,
     random: &mut Random,
-) -> Result<Vec<Vec<NodeId>>, String> {
+) -> Result<Vec<Vec<NodeId>>, PlacementError> {
     let mut racks = RackList::new(random, brokers);
     let replicas = match usize::try_from(replication_factor) {
         Ok(replicas) if replicas > 0 => replicas,
         _ => {
-            return Err(format!(
-                "Invalid replication factor {replication_factor}: the replication factor must be positive."
-            ));
+            return Err(PlacementError::FactorNotPositive { replication_factor });
         }
     };
     if racks.unfenced == 0 {
-        return Err(
-            "All brokers are currently fenced, or have all their log directories cordoned.".to_owned()
-        );
+        return Err(PlacementError::AllFenced);
     }
     if replicas > racks.total {
-        return Err(format!(
-            "The target replication factor of {replicas} cannot be reached because only {} broker(s) are registered \
-             or some brokers have all their log directories cordoned.",
-            racks.total
-        ));
+        return Err(PlacementError::TooFewBrokers { replicas, brokers: racks.total });
     }
     Ok((0..partitions).map(|_| racks.place(replicas, random)).collect())
 }
@@ -196,7 +202,9 @@ mod tests {
     #[test]
     fn placement_errors_match_kafka() {
         let place = |factor, brokers: &[UsableBroker]| {
-            place(1, factor, brokers.iter().cloned(), &mut Random::new([1, 2])).expect_err("refused")
+            place(1, factor, brokers.iter().cloned(), &mut Random::new([1, 2]))
+                .expect_err("refused")
+                .to_string()
         };
         let one = [broker(1, None, false)];
         assert_eq!(place(0, &one), "Invalid replication factor 0: the replication factor must be positive.");

@@ -48,7 +48,7 @@ pub(crate) fn check_creation(topic: &str, configs: &Configs) -> Result<(), ApiEr
             "Brokers create __remote_log_metadata when they need it. To create it manually, set retention.ms=-1 and cleanup.policy=delete.",
         ));
     }
-    remote::check_topic_change(topic, &Configs::new(), configs).map_err(invalid_config)
+    Ok(remote::check_topic_change(topic, &Configs::new(), configs)?)
 }
 
 /// Validates a change to an existing topic's configuration against the tiered storage rules. `__remote_log_metadata` may not be compacted
@@ -61,7 +61,7 @@ pub(crate) fn check_change(image: &Image, topic: &ConfigResource, after: &Config
             "Cannot compact __remote_log_metadata or shorten its retention: the remote segments that it lists would be lost.",
         ));
     }
-    remote::check_topic_change(&topic.name, before, after).map_err(invalid_config)
+    Ok(remote::check_topic_change(&topic.name, before, after)?)
 }
 
 /// Whether a topic is or could become compacted. Without a topic-level `cleanup.policy`, a change of the brokers' default can enable

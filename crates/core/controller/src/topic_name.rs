@@ -15,27 +15,45 @@ pub fn is_internal(topic: &str) -> bool {
 /// The maximum length, which leaves room for the partition index and a suffix in a directory name.
 pub const MAX_NAME_LENGTH: usize = 249;
 
+/// Why a topic name is invalid, with Kafka's message for `INVALID_TOPIC_EXCEPTION`.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum InvalidTopicName {
+    #[error("Topic name is invalid: the empty string is not allowed")]
+    Empty,
+    #[error("Topic name is invalid: '.' is not allowed")]
+    Dot,
+    #[error("Topic name is invalid: '..' is not allowed")]
+    TwoDots,
+    #[error(
+        "Topic name is invalid: the length of '{name}' is longer than the max allowed length {MAX_NAME_LENGTH}"
+    )]
+    TooLong { name: String },
+    #[error(
+        "Topic name is invalid: '{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"
+    )]
+    IllegalCharacter { name: String },
+}
+
 /// Validates a topic name.
 ///
 /// # Errors
-/// Kafka's message, for `INVALID_TOPIC_EXCEPTION`.
-pub fn validate(name: &str) -> Result<(), String> {
+/// The first rule that the name violates.
+pub fn validate(name: &str) -> Result<(), InvalidTopicName> {
     // Count the length in UTF-16 units, as Java does.
     let length = name.encode_utf16().count();
-    let reason = if name.is_empty() {
-        "the empty string is not allowed".to_owned()
+    if name.is_empty() {
+        Err(InvalidTopicName::Empty)
     } else if name == "." {
-        "'.' is not allowed".to_owned()
+        Err(InvalidTopicName::Dot)
     } else if name == ".." {
-        "'..' is not allowed".to_owned()
+        Err(InvalidTopicName::TwoDots)
     } else if length > MAX_NAME_LENGTH {
-        format!("the length of '{name}' is longer than the max allowed length {MAX_NAME_LENGTH}")
+        Err(InvalidTopicName::TooLong { name: name.to_owned() })
     } else if !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-')) {
-        format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")
+        Err(InvalidTopicName::IllegalCharacter { name: name.to_owned() })
     } else {
-        return Ok(());
-    };
-    Err(format!("Topic name is invalid: {reason}"))
+        Ok(())
+    }
 }
 
 /// Whether the topic name contains a dot or an underscore. Metric names replace dots with underscores, so topic names that differ only in
@@ -67,12 +85,15 @@ mod tests {
             ("a b", "'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"),
             ("ä", "'ä' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"),
         ] {
-            assert_eq!(validate(bad), Err(format!("Topic name is invalid: {reason}")));
+            assert_eq!(
+                validate(bad).map_err(|error| error.to_string()),
+                Err(format!("Topic name is invalid: {reason}"))
+            );
         }
         let long = "x".repeat(250);
         let message = format!(
             "Topic name is invalid: the length of '{long}' is longer than the max allowed length 249"
         );
-        assert_eq!(validate(&long), Err(message));
+        assert_eq!(validate(&long).map_err(|error| error.to_string()), Err(message));
     }
 }

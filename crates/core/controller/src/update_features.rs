@@ -173,7 +173,7 @@ impl Controller {
             }
             _ if features::is_known(name) => {
                 features::check_dependency(name, level, metadata_version)
-                    .map_err(|why| invalid(name, level, &why))?;
+                    .map_err(|error| invalid(name, level, &error.to_string()))?;
             }
             _ => return Err(invalid(name, level, &format!("Feature {name} not found."))),
         }

@@ -43,8 +43,7 @@ pub struct Expression {
 
 impl Expression {
     pub(crate) fn compile(text: &str) -> Result<Self, FilterError> {
-        let whole = |message: String| FilterError { message, span: 0..text.chars().count() };
-        check_size(text).map_err(whole)?;
+        check_size(text)?;
         let environment = Env::stdlib();
         let parsed = environment.parser().max_recursion_depth(MAX_DEPTH).parse_with_source_info(text);
         let (tree, source) = parsed.map_err(|errors| syntax_error(text, &errors))?;
@@ -57,7 +56,10 @@ impl Expression {
         check.visit(&tree, 0)?;
         let Check { variables, patterns, .. } = check;
         if !cost::is_within_limit(&tree, Shape::TYPICAL) {
-            return Err(whole("The expression is too costly. Use fewer nested macros.".to_owned()));
+            return Err(error_in_whole(
+                text,
+                "The expression is too costly. Use fewer nested macros.".to_owned(),
+            ));
         }
         let mut functions = Context::with_env(Arc::new(environment));
         let matches = move |This(text): This<Arc<String>>, pattern: Arc<String>| {
@@ -86,19 +88,27 @@ impl Expression {
     }
 }
 
+/// An error whose span is the whole expression.
+fn error_in_whole(text: &str, message: String) -> FilterError {
+    FilterError { message, span: 0..text.chars().count() }
+}
+
 /// Rejects an expression with too many nested brackets or operators before it is parsed, to prevent a stack overflow. The parser's own
 /// recursion limit ignores operator chains, and its stack frames are large.
-fn check_size(text: &str) -> Result<(), String> {
+fn check_size(text: &str) -> Result<(), FilterError> {
     let (mut open, mut operators) = (0_usize, 0);
     for c in outside_quotes(text).chars() {
         open = (open + usize::from("([{".contains(c))).saturating_sub(")]}".contains(c).into());
         operators += usize::from("+-*/%.[<>=!?".contains(c));
         if open > MAX_BRACKETS {
-            return Err(format!("The expression has brackets more than {MAX_BRACKETS} levels deep."));
+            return Err(error_in_whole(
+                text,
+                format!("The expression has brackets more than {MAX_BRACKETS} levels deep."),
+            ));
         }
     }
     if operators + text.matches(" in ").count() > MAX_OPERATORS {
-        return Err("The expression has too many operators.".to_owned());
+        return Err(error_in_whole(text, "The expression has too many operators.".to_owned()));
     }
     Ok(())
 }
@@ -216,6 +226,7 @@ impl<'a> Check<'a> {
         // If the pattern does not compile in Unicode mode, retry in ASCII mode: `\d`, `\w`, `\s` and `\b` are supported only for ASCII,
         // as in RE2.
         let compiled = build(true).or_else(|_| build(false)).map_err(|error| {
+            // The `regex` crate reports a syntax error only as text, with the reason in the last line.
             let text = error.to_string();
             let cause = text.lines().last().unwrap_or_default().trim_start_matches("error: ");
             self.error(argument, format!("Invalid regular expression: {cause}"))
@@ -259,6 +270,7 @@ fn syntax_error(text: &str, errors: &ParseErrors) -> FilterError {
             span,
         };
     }
+    // The CEL parser has no error codes, so its messages are matched.
     if error.msg.contains("ecursion") {
         return FilterError {
             message: format!("The expression is nested more than {MAX_DEPTH} levels deep."),

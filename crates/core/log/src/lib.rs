@@ -48,7 +48,7 @@ pub use index::exported::SegmentIndexes;
 pub use log::{
     Append, AppendContext, AppendError, Appended, BatchSearch, DeletableSegment, ExportedSegment, Found,
     Inspection, Log, LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair,
-    Repaired, SyncPlan, TimeSearch, Uncopied,
+    RepairError, Repaired, SyncPlan, TimeSearch, Uncopied,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};

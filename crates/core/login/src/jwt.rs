@@ -1,7 +1,6 @@
 //! JSON Web Tokens (RFC 7519) in their compact form: `HEADER.CLAIMS.SIGNATURE`. This module does not validate them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use headwater_base::config::oauth::Claim;
 use serde_json::{Map, Value};
@@ -18,7 +17,7 @@ pub struct Jwt<'a> {
     claims: &'a str,
 }
 
-/// A token's claims. The accessors return an error message if a claim has the wrong type.
+/// A token's claims. The accessors return an error if a claim has the wrong type.
 pub struct Claims(Map<String, Value>);
 
 impl<'a> Jwt<'a> {
@@ -55,36 +54,40 @@ fn texts(claim: &Value) -> Option<Vec<&str>> {
 }
 
 /// Why a token's groups cannot be read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnknownGroups {
     /// The token has no groups claim: either the user has no groups, or the client requested a token without them.
+    #[error("it has no groups claim (see headwater.oauth.groups.claim.required)")]
     Missing,
+    #[error("its groups claim is not a string or a list of strings")]
     WrongType,
     /// The token refers to an external source for its groups claim, as Entra ID does for a user with many groups.
+    #[error("the provider has left out its groups claim (_claim_names)")]
     Distributed,
 }
 
-impl fmt::Display for UnknownGroups {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Missing => "it has no groups claim (see headwater.oauth.groups.claim.required)",
-            Self::WrongType => "its groups claim is not a string or a list of strings",
-            Self::Distributed => "the provider has left out its groups claim (_claim_names)",
-        })
-    }
+/// The error for a claim with an unexpected JSON type.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("its claim {name} has a wrong type")]
+pub struct WrongClaimType {
+    pub name: String,
 }
 
 impl Claims {
-    fn get<'a, T>(&'a self, name: &str, read: impl Fn(&'a Value) -> Option<T>) -> Result<Option<T>, String> {
+    fn get<'a, T>(
+        &'a self,
+        name: &str,
+        read: impl Fn(&'a Value) -> Option<T>,
+    ) -> Result<Option<T>, WrongClaimType> {
         let claim = self.0.get(name).filter(|claim| !claim.is_null());
-        claim.map(|claim| read(claim).ok_or_else(|| format!("its claim {name} has a wrong type"))).transpose()
+        claim.map(|claim| read(claim).ok_or_else(|| WrongClaimType { name: name.to_owned() })).transpose()
     }
 
     /// A string claim.
     ///
     /// # Errors
     /// The claim has another type.
-    pub fn text(&self, name: &str) -> Result<Option<&str>, String> {
+    pub fn text(&self, name: &str) -> Result<Option<&str>, WrongClaimType> {
         self.get(name, Value::as_str)
     }
 
@@ -92,7 +95,7 @@ impl Claims {
     ///
     /// # Errors
     /// The claim has another type.
-    pub fn texts(&self, name: &str) -> Result<Option<Vec<&str>>, String> {
+    pub fn texts(&self, name: &str) -> Result<Option<Vec<&str>>, WrongClaimType> {
         self.get(name, texts)
     }
 
@@ -120,7 +123,7 @@ impl Claims {
     ///
     /// # Errors
     /// The claim is not a number.
-    pub fn time_ms(&self, name: &str) -> Result<Option<i64>, String> {
+    pub fn time_ms(&self, name: &str) -> Result<Option<i64>, WrongClaimType> {
         self.get(name, |claim| claim.as_f64().map(|seconds| (seconds * 1_000.0).round() as i64))
     }
 }

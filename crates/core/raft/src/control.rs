@@ -61,7 +61,10 @@ pub enum ControlError {
     Missing,
     /// The control record's value is malformed.
     #[error("control record: {0}")]
-    Decode(String),
+    Decode(DecodeError),
+    /// A LeaderChangeMessage has a version that is not implemented.
+    #[error("control record: LeaderChangeMessage has version {0}")]
+    UnknownLeaderChangeVersion(i16),
     /// The record finalizes a level of `kraft.version` that is not implemented.
     #[error("kraft.version {0} is not known")]
     UnknownKRaftVersion(i16),
@@ -75,7 +78,7 @@ impl From<RecordsError> for ControlError {
 
 impl From<DecodeError> for ControlError {
     fn from(error: DecodeError) -> Self {
-        ControlError::Decode(error.to_string())
+        ControlError::Decode(error)
     }
 }
 
@@ -212,7 +215,7 @@ fn version_of(value: &[u8]) -> Result<i16, ControlError> {
     if (0..=1).contains(&version) {
         return Ok(version);
     }
-    Err(ControlError::Decode(format!("LeaderChangeMessage has version {version}")))
+    Err(ControlError::UnknownLeaderChangeVersion(version))
 }
 
 fn voters_record(voters: &VoterSet) -> VotersRecord {

@@ -7,6 +7,7 @@
 
 use std::fmt::Write as _;
 
+use headwater_base::uuid::ParseUuidError;
 use headwater_base::{LeaderEpoch, NodeId, Uuid};
 use serde_json::Value;
 
@@ -29,9 +30,21 @@ pub struct ElectionState {
 }
 
 /// Why `quorum-state` cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{FILE_NAME} is damaged: {0}")]
-pub struct QuorumStateError(pub String);
+#[derive(Debug, thiserror::Error)]
+pub enum QuorumStateError {
+    #[error("{FILE_NAME} is damaged: {cause}")]
+    Json { cause: serde_json::Error },
+    #[error("{FILE_NAME} is damaged: data_version {data_version} is none of 0 and 1")]
+    UnknownVersion { data_version: i64 },
+    #[error("{FILE_NAME} is damaged: leaderEpoch {epoch} is negative")]
+    NegativeEpoch { epoch: i64 },
+    #[error("{FILE_NAME} is damaged: {field} is missing")]
+    MissingField { field: &'static str },
+    #[error("{FILE_NAME} is damaged: {field} is {value}")]
+    InvalidField { field: &'static str, value: String },
+    #[error("{FILE_NAME} is damaged: votedDirectoryId: {cause}")]
+    DirectoryId { cause: ParseUuidError },
+}
 
 impl ElectionState {
     /// The state of a replica that never took part in an election.
@@ -78,14 +91,14 @@ impl ElectionState {
     /// # Errors
     /// Names the missing or invalid field. A replica with a corrupt file must not start, because its vote is unknown.
     pub fn from_file(text: &str) -> Result<ElectionState, QuorumStateError> {
-        let json: Value = serde_json::from_str(text).map_err(|error| QuorumStateError(error.to_string()))?;
+        let json: Value = serde_json::from_str(text).map_err(|cause| QuorumStateError::Json { cause })?;
         let data_version = integer(&json, "data_version", i64::from(i16::MAX))?;
         if !(0..=1).contains(&data_version) {
-            return Err(QuorumStateError(format!("data_version {data_version} is none of 0 and 1")));
+            return Err(QuorumStateError::UnknownVersion { data_version });
         }
         let epoch = integer(&json, "leaderEpoch", i64::from(i32::MAX))?;
         if epoch < 0 {
-            return Err(QuorumStateError(format!("leaderEpoch {epoch} is negative")));
+            return Err(QuorumStateError::NegativeEpoch { epoch });
         }
         let leader = node(&json, "leaderId")?;
         let voted = match node(&json, "votedId")? {
@@ -97,28 +110,28 @@ impl ElectionState {
     }
 }
 
-fn integer(json: &Value, field: &str, max: i64) -> Result<i64, QuorumStateError> {
-    let value = json.get(field).ok_or_else(|| QuorumStateError(format!("{field} is missing")))?;
+fn integer(json: &Value, field: &'static str, max: i64) -> Result<i64, QuorumStateError> {
+    let value = json.get(field).ok_or(QuorumStateError::MissingField { field })?;
     let number = value.as_i64().filter(|number| (-max..=max).contains(number));
-    number.ok_or_else(|| QuorumStateError(format!("{field} is {value}")))
+    number.ok_or_else(|| QuorumStateError::InvalidField { field, value: value.to_string() })
 }
 
-fn node(json: &Value, field: &str) -> Result<Option<NodeId>, QuorumStateError> {
+fn node(json: &Value, field: &'static str) -> Result<Option<NodeId>, QuorumStateError> {
     let id = integer(json, field, i64::from(i32::MAX))? as i32;
     match id {
         -1 => Ok(None),
         id if id >= 0 => Ok(Some(NodeId(id))),
-        id => Err(QuorumStateError(format!("{field} is {id}"))),
+        id => Err(QuorumStateError::InvalidField { field, value: id.to_string() }),
     }
 }
 
 fn directory(json: &Value) -> Result<Uuid, QuorumStateError> {
     match json.get("votedDirectoryId") {
-        Some(Value::String(text)) => {
-            text.parse().map_err(|e| QuorumStateError(format!("votedDirectoryId: {e}")))
+        Some(Value::String(text)) => text.parse().map_err(|cause| QuorumStateError::DirectoryId { cause }),
+        Some(other) => {
+            Err(QuorumStateError::InvalidField { field: "votedDirectoryId", value: other.to_string() })
         }
-        Some(other) => Err(QuorumStateError(format!("votedDirectoryId is {other}"))),
-        None => Err(QuorumStateError("votedDirectoryId is missing".to_owned())),
+        None => Err(QuorumStateError::MissingField { field: "votedDirectoryId" }),
     }
 }
 
@@ -134,10 +147,10 @@ mod tests {
     fn both_versions_are_byte_for_byte_what_kafka_wrote() {
         let static_voters = r#"{"clusterId":"","leaderId":1,"leaderEpoch":1,"votedId":-1,"appliedOffset":0,"currentVoters":[{"voterId":1}],"data_version":0}"#;
         assert_eq!(leader(1).to_file(KRaftVersion::V0, [NodeId(1)]), static_voters);
-        assert_eq!(ElectionState::from_file(static_voters), Ok(leader(1)));
+        assert_eq!(ElectionState::from_file(static_voters).expect("a valid file"), leader(1));
         let standalone = r#"{"leaderId":1,"leaderEpoch":2,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1}"#;
         assert_eq!(leader(2).to_file(KRaftVersion::V1, []), standalone);
-        assert_eq!(ElectionState::from_file(standalone), Ok(leader(2)));
+        assert_eq!(ElectionState::from_file(standalone).expect("a valid file"), leader(2));
     }
 
     #[test]
@@ -148,9 +161,13 @@ mod tests {
             voted: Some(ReplicaKey::new(NodeId(3), directory)),
         };
         let text = voted(Uuid(99)).to_file(KRaftVersion::V1, []);
-        assert_eq!(ElectionState::from_file(&text), Ok(voted(Uuid(99))));
+        assert_eq!(ElectionState::from_file(&text).expect("a valid file"), voted(Uuid(99)));
         let text = voted(Uuid(99)).to_file(KRaftVersion::V0, [NodeId(3), NodeId(4)]);
-        assert_eq!(ElectionState::from_file(&text), Ok(voted(Uuid::ZERO)), "version 0 knows no directories");
+        assert_eq!(
+            ElectionState::from_file(&text).expect("a valid file"),
+            voted(Uuid::ZERO),
+            "version 0 knows no directories"
+        );
     }
 
     #[test]
@@ -169,7 +186,11 @@ mod tests {
             ),
         ];
         for (text, expected) in cases {
-            assert_eq!(ElectionState::from_file(text), Err(QuorumStateError(expected.to_owned())), "{text}");
+            assert_eq!(
+                ElectionState::from_file(text).expect_err(text).to_string(),
+                format!("quorum-state is damaged: {expected}"),
+                "{text}"
+            );
         }
     }
 }

@@ -24,4 +24,4 @@ pub use headwater_login::base64;
 
 pub use exchange::{Authenticated, Credentials, Exchange, Refusal, Step, quoted};
 pub use plain::is_same_secret;
-pub use principal_rules::{InvalidRule, PrincipalRules};
+pub use principal_rules::{InvalidReplacement, InvalidRule, PrincipalRules};

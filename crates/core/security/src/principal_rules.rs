@@ -13,10 +13,33 @@ const RULE: &str = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).
 #[derive(Clone, Debug)]
 pub struct PrincipalRules(Vec<Rule>);
 
-/// The reason why a rule is invalid.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct InvalidRule(pub String);
+/// Why a rule is invalid.
+#[derive(Debug, thiserror::Error)]
+pub enum InvalidRule {
+    #[error("Invalid rule: {rule}")]
+    Syntax { rule: String },
+    #[error("Invalid rule: `{rule}`, unmatched substring: `{rest}`")]
+    TrailingText { rule: String, rest: String },
+    #[error("a pattern cannot be used: {cause}")]
+    Pattern { cause: regex::Error },
+    #[error("Invalid rule: `{rule}`: {cause}")]
+    Replacement { rule: String, cause: InvalidReplacement },
+}
+
+/// Why a rule's replacement is invalid.
+#[derive(Debug, thiserror::Error)]
+pub enum InvalidReplacement {
+    #[error("character to be escaped is missing")]
+    TrailingBackslash,
+    #[error("Illegal group reference")]
+    IllegalReference,
+    #[error("No group with name {{{name}}}")]
+    UnknownGroupName { name: String },
+    #[error("No group {group}")]
+    UnknownGroup { group: usize },
+    #[error("there is no group {digits}")]
+    GroupNumberTooLarge { digits: String },
+}
 
 #[derive(Clone, Debug)]
 enum Rule {
@@ -62,10 +85,10 @@ impl Notation {
         let mut rules = Vec::new();
         for found in found(all, text.trim()) {
             let rule = &found[1];
-            let read = single.captures(rule).ok_or_else(|| InvalidRule(format!("Invalid rule: {rule}")))?;
+            let read = single.captures(rule).ok_or_else(|| InvalidRule::Syntax { rule: rule.to_owned() })?;
             let rest = &rule[read[0].len()..];
             if !rest.is_empty() {
-                return Err(InvalidRule(format!("Invalid rule: `{rule}`, unmatched substring: `{rest}`")));
+                return Err(InvalidRule::TrailingText { rule: rule.to_owned(), rest: rest.to_owned() });
             }
             if read.get(1).is_some() {
                 rules.push(Rule::Default);
@@ -78,7 +101,7 @@ impl Notation {
                 let (whole, part) =
                     (compiled(&format!(r"\A(?:{})\z", pattern.as_str()))?, compiled(pattern.as_str())?);
                 let replacement = pieces(replacement.as_str(), &part)
-                    .map_err(|why| InvalidRule(format!("Invalid rule: `{rule}`: {why}")))?;
+                    .map_err(|cause| InvalidRule::Replacement { rule: rule.to_owned(), cause })?;
                 rules.push(Rule::Mapped { whole, part, replacement, case });
             }
         }
@@ -132,7 +155,7 @@ impl Rule {
 
 fn compiled(pattern: &str) -> Result<Regex, InvalidRule> {
     Regex::new(&translate(pattern, Ascii::ClassesAndBoundaries))
-        .map_err(|error| InvalidRule(format!("a pattern cannot be used: {error}")))
+        .map_err(|cause| InvalidRule::Pattern { cause })
 }
 
 /// All matches of a pattern. As with `Matcher.find`, an empty match may directly follow another match.
@@ -148,7 +171,7 @@ fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
 }
 
 /// Parses a replacement into literals and group references (`Matcher.appendReplacement`).
-fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, String> {
+fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, InvalidReplacement> {
     let groups = pattern.captures_len() - 1;
     let text = with_literal_references(replacement, groups)?;
     let (mut pieces, mut at) = (Vec::new(), 0);
@@ -158,25 +181,25 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, St
         match next {
             '\\' => {
                 pieces
-                    .push(ReplacementPart::Text(*text.get(at).ok_or("character to be escaped is missing")?));
+                    .push(ReplacementPart::Text(*text.get(at).ok_or(InvalidReplacement::TrailingBackslash)?));
                 at += 1;
             }
             '$' if text.get(at) == Some(&'{') => {
                 let name: String = text[at + 1..].iter().take_while(|it| **it != '}').collect();
                 let group = pattern.capture_names().position(|it| it == Some(&name));
                 pieces.push(ReplacementPart::Group(
-                    group.ok_or_else(|| format!("No group with name {{{name}}}"))?,
+                    group.ok_or_else(|| InvalidReplacement::UnknownGroupName { name: name.clone() })?,
                 ));
                 at += name.chars().count() + 2;
             }
             '$' => {
-                let mut group = digit(at).ok_or("Illegal group reference")?;
+                let mut group = digit(at).ok_or(InvalidReplacement::IllegalReference)?;
                 at += 1;
                 while let Some(more) = digit(at).map(|digit| group * 10 + digit).filter(|it| *it <= groups) {
                     (group, at) = (more, at + 1);
                 }
                 if group > groups {
-                    return Err(format!("No group {group}"));
+                    return Err(InvalidReplacement::UnknownGroup { group });
                 }
                 pieces.push(ReplacementPart::Group(group));
             }
@@ -189,7 +212,7 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, St
 /// Escapes the `$N` references in a principal mapping rule's replacement that name nonexistent capture groups, unless the pattern has no
 /// groups. This reproduces a Kafka bug: each backslash is inserted at an index into the original string, so a second such reference is
 /// escaped in the wrong place.
-fn with_literal_references(replacement: &str, groups: usize) -> Result<Vec<char>, String> {
+fn with_literal_references(replacement: &str, groups: usize) -> Result<Vec<char>, InvalidReplacement> {
     let original: Vec<char> = replacement.chars().collect();
     let mut text = original.clone();
     let mut at = 0;
@@ -200,7 +223,8 @@ fn with_literal_references(replacement: &str, groups: usize) -> Result<Vec<char>
         if groups == 0 || digits.is_empty() || digits.starts_with('0') {
             continue;
         }
-        let mut group: i32 = digits.parse().map_err(|_| format!("there is no group {digits}"))?;
+        let mut group: i32 =
+            digits.parse().map_err(|_| InvalidReplacement::GroupNumberTooLarge { digits })?;
         while group as usize > groups && group >= 10 {
             group /= 10;
         }

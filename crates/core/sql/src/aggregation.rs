@@ -51,8 +51,7 @@ impl Compiled {
             Some((_, Body::Aggregate(prepare))) => {
                 let types: Vec<_> = call.args.iter().map(|arg| arg.ty.clone()).collect();
                 let constants: Vec<_> = call.args.iter().map(|arg| eval::constant(arg, host)).collect();
-                prepare(&Call { types: &types, constants: &constants, result: &call.ty, host })
-                    .map_err(Error::new)?
+                prepare(&Call { types: &types, constants: &constants, result: &call.ty, host })?
             }
             _ => return Err(Error::new(format!("{call} is not an aggregate function."))),
         };

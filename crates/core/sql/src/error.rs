@@ -1,9 +1,11 @@
 //! The errors of statements and of single values.
 
 use std::fmt;
+use std::sync::Arc;
 
+use headwater_java::date_time_formatter;
 use headwater_schema::binary::DecodeError;
-use headwater_topology::FormatError;
+use headwater_topology::{BuildError, FormatError};
 
 pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -25,11 +27,13 @@ impl PartialEq for Position {
 }
 
 /// A statement error with a message for the user. `Display` puts the line and column first.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub struct Error {
     pub kind: ErrorKind,
     pub message: String,
     pub position: Option<Position>,
+    /// The underlying error. The message already includes its text.
+    pub cause: Option<Arc<dyn std::error::Error + Send + Sync>>,
 }
 
 /// The category of an [`Error`].
@@ -39,21 +43,37 @@ pub enum ErrorKind {
     Statement,
     /// A call to [`Topics`](crate::Topics) or [`Host`](crate::Host) failed.
     Unavailable,
+    /// The user is not authorized for a call to [`Topics`](crate::Topics).
+    Forbidden,
     /// A record does not match the column types that were inferred for a [provisional](crate::Select::provisional) query.
     Misfit,
 }
 
 impl Error {
     pub fn new(message: impl Into<String>) -> Error {
-        Error { kind: ErrorKind::Statement, message: message.into(), position: None }
+        Error { kind: ErrorKind::Statement, message: message.into(), position: None, cause: None }
     }
 
     pub(crate) fn at(position: Position, message: impl Into<String>) -> Error {
         Error::new(message).or_at(position)
     }
 
-    pub(crate) fn unavailable(message: String) -> Error {
+    pub fn unavailable(message: impl Into<String>) -> Error {
         Error { kind: ErrorKind::Unavailable, ..Error::new(message) }
+    }
+
+    pub fn forbidden(message: impl Into<String>) -> Error {
+        Error { kind: ErrorKind::Forbidden, ..Error::new(message) }
+    }
+
+    /// Creates an error that has the message of its cause.
+    pub fn from_cause(kind: ErrorKind, cause: impl std::error::Error + Send + Sync + 'static) -> Error {
+        Error { kind, ..Error::new(cause.to_string()) }.with_cause(cause)
+    }
+
+    #[must_use]
+    pub fn with_cause(self, cause: impl std::error::Error + Send + Sync + 'static) -> Error {
+        Error { cause: Some(Arc::new(cause)), ..self }
     }
 
     /// Sets the error's position in the statement, unless it has one.
@@ -80,6 +100,12 @@ impl fmt::Display for Error {
             write!(f, "line {line}:{column}: ")?;
         }
         f.write_str(&self.message)
+    }
+}
+
+impl From<BuildError> for Error {
+    fn from(error: BuildError) -> Error {
+        Error::from_cause(ErrorKind::Statement, error)
     }
 }
 
@@ -153,8 +179,12 @@ impl ValueError {
     }
 
     /// Prefixes the error message with a field name.
-    pub(crate) fn in_field(mut self, name: &str) -> ValueError {
-        self.0.message = format!("{name}: {}", self.0.message);
+    pub(crate) fn in_field(self, name: &str) -> ValueError {
+        self.with_prefix(format_args!("{name}:"))
+    }
+
+    pub(crate) fn with_prefix(mut self, prefix: fmt::Arguments<'_>) -> ValueError {
+        self.0.message = format!("{prefix} {}", self.0.message);
         self
     }
 
@@ -170,15 +200,26 @@ impl From<DecodeError> for ValueError {
     }
 }
 
-impl From<ValueError> for FormatError {
-    fn from(error: ValueError) -> FormatError {
-        FormatError::Invalid(error.into())
+impl From<date_time_formatter::Error> for ValueError {
+    fn from(error: date_time_formatter::Error) -> ValueError {
+        let kind = match error {
+            date_time_formatter::Error::Parse { .. } => ValueErrorKind::Mismatch,
+            date_time_formatter::Error::OutOfRange(_) => ValueErrorKind::OutOfRange,
+            _ => ValueErrorKind::Argument,
+        };
+        ValueError::new(kind, error.to_string()).with_source(error)
     }
 }
 
-impl From<ValueError> for String {
-    fn from(error: ValueError) -> String {
-        error.0.message
+impl From<ValueError> for FormatError {
+    fn from(error: ValueError) -> FormatError {
+        FormatError::Invalid(error.0.message)
+    }
+}
+
+impl From<ValueError> for Error {
+    fn from(error: ValueError) -> Error {
+        Error::from_cause(ErrorKind::Statement, error)
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::aggregation::Aggregation;
 pub use crate::builtins::{Aggregator, Binder, Body, Bound, Call, Function, all, families, find};
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::expr::Expr;
 use crate::expr::analyze::Analyzer;
 use crate::expr::eval::Program;
@@ -44,7 +44,7 @@ pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> 
         }
         aggregation.row(&[], None, &states).swap_remove(0)
     } else {
-        Program::new(&call, host)?.try_eval(&[Value::Null]).map_err(Error::new)?
+        Program::new(&call, host)?.try_eval(&[Value::Null])?
     };
     Ok(value.display(&ty).to_string())
 }

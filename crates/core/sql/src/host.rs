@@ -7,21 +7,23 @@ use std::sync::Arc;
 use headwater_schema::{Schema, SchemaId};
 use headwater_topology::{Cause, RawRecord, UnusableRecord};
 
+use crate::error::Result;
 use crate::format::WriterSchema;
 
-/// The topics of the cluster, as the planner sees them. An error is a sentence for the user.
+/// The topics of the cluster, as the planner sees them. An error's kind is [`Forbidden`](crate::ErrorKind::Forbidden) or
+/// [`Unavailable`](crate::ErrorKind::Unavailable), and the planner preserves it.
 pub trait Topics {
     /// A topic's partition and replica counts; `None` if it does not exist.
-    fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, String>;
+    fn describe(&self, topic: &str) -> Result<Option<TopicInfo>>;
 
     /// The names of the topics that the user may see.
-    fn names(&self) -> Result<Vec<String>, String>;
+    fn names(&self) -> Result<Vec<String>>;
 
     /// At most `count` records of a topic, from which its format and columns are inferred.
-    fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, String>;
+    fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>>;
 
     /// Samples a topic's records to determine how their keys are partitioned.
-    fn key_placement(&self, topic: &str) -> Result<KeyPlacement, String>;
+    fn key_placement(&self, topic: &str) -> Result<KeyPlacement>;
 
     /// The topic of the stream `KSQL_PROCESSING_LOG`. It need not exist.
     fn processing_log(&self) -> &str;
@@ -45,17 +47,18 @@ pub struct TopicInfo {
     pub replicas: i16,
 }
 
-/// The SQL engine's access to the schema registry, the clock, random numbers and the processing log. Errors are user-facing messages.
+/// The SQL engine's access to the schema registry, the clock, random numbers and the processing log. An error's kind is
+/// [`Unavailable`](crate::ErrorKind::Unavailable).
 pub trait Host: Send + Sync {
     /// Looks up a schema by id; `None` if the registry lacks it. This is called for each record with a schema id, so the host caches
     /// the result. After an error the record is retried. The subject determines the registry context of the id.
-    fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String>;
+    fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>>;
 
     /// The last version of a subject with its id; `None` if there is no such subject.
-    fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, String>;
+    fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>>;
 
     /// Registers a schema, unless the subject has it already, and returns its id.
-    fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, String>;
+    fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32>;
 
     /// The current time in milliseconds since 1970.
     fn now_ms(&self) -> i64;

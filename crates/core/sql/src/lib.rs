@@ -65,5 +65,5 @@ pub fn evaluate(expression: &str, host: &Arc<dyn Host>) -> Result<(Value, Type),
         expr::analyze::Analyzer::new(&Default::default(), host).expr(&parsed)?,
         "an expression",
     )?;
-    Ok((expr::eval::Program::new(&typed, host)?.try_eval(&[]).map_err(Error::new)?, typed.ty))
+    Ok((expr::eval::Program::new(&typed, host)?.try_eval(&[])?, typed.ty))
 }

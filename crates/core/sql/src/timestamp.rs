@@ -3,7 +3,7 @@
 use headwater_java::date_time_formatter::DateTimeFormatter;
 use headwater_topology::Part;
 
-use crate::error::{Error, Result, suggestion};
+use crate::error::{Error, Result, ValueError, suggestion};
 use crate::source::{Source, TimestampColumn};
 use crate::types::Type;
 use crate::value::Value;
@@ -35,7 +35,7 @@ impl TimestampReader {
         let pattern = match (ty, pattern) {
             (Type::BigInt | Type::Timestamp, None) => None,
             (Type::String, Some(pattern)) => {
-                Some((DateTimeFormatter::compile(pattern).map_err(Error::new)?, Zone::utc()))
+                Some((DateTimeFormatter::compile(pattern).map_err(ValueError::from)?, Zone::utc()))
             }
             _ => {
                 return Err(Error::new(format!(
@@ -47,15 +47,20 @@ impl TimestampReader {
     }
 
     /// Reads a record's event time from the TIMESTAMP column. A tombstone keeps its record timestamp, unless the column is in the key.
-    pub fn read(&self, key: &[Value], value: Option<&[Value]>, timestamp: i64) -> Result<i64, String> {
+    pub fn read(&self, key: &[Value], value: Option<&[Value]>, timestamp: i64) -> Result<i64, ValueError> {
         let Some(row) = (if self.part == Part::Key { Some(key) } else { value }) else {
             return Ok(timestamp);
         };
         let time = match (row.get(self.index), &self.pattern) {
-            (Some(Value::String(text)), Some((pattern, zone))) => pattern.parse_timestamp(text, zone),
-            (value, _) => value.and_then(Value::as_i64).ok_or_else(|| "It is NULL.".to_owned()),
+            (Some(Value::String(text)), Some((pattern, zone))) => {
+                pattern.parse_timestamp(text, zone).map_err(ValueError::from)
+            }
+            (value, _) => value.and_then(Value::as_i64).ok_or_else(|| ValueError::mismatch("It is NULL.")),
         };
-        let time = time.and_then(|ms| if ms < 0 { Err("It is before 1970.".to_owned()) } else { Ok(ms) });
-        time.map_err(|reason| format!("The TIMESTAMP column {} is invalid. {reason}", self.name))
+        let time = time
+            .and_then(|ms| if ms < 0 { Err(ValueError::out_of_range("It is before 1970.")) } else { Ok(ms) });
+        time.map_err(|error| {
+            error.with_prefix(format_args!("The TIMESTAMP column {} is invalid.", self.name))
+        })
     }
 }

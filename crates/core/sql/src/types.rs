@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::error::{Error, Result};
 use crate::limits::{MAX_COLUMNS, MAX_PRECISION, MAX_TYPE_DEPTH};
 
 /// A SQL type. Every type admits NULL.
@@ -112,11 +113,15 @@ impl Type {
     }
 
     /// Returns an error if the type is nested too deeply or has too many fields.
-    pub(crate) fn check_size(&self) -> Result<(), String> {
+    pub(crate) fn check_size(&self) -> Result<()> {
         if self.depth() > MAX_TYPE_DEPTH {
-            Err(format!("A type can have at most {MAX_TYPE_DEPTH} levels of arrays, maps and structs."))
+            Err(Error::new(format!(
+                "A type can have at most {MAX_TYPE_DEPTH} levels of arrays, maps and structs."
+            )))
         } else if self.parts() > MAX_COLUMNS {
-            Err(format!("A type can have at most {MAX_COLUMNS} fields, with those of the types inside it."))
+            Err(Error::new(format!(
+                "A type can have at most {MAX_COLUMNS} fields, with those of the types inside it."
+            )))
         } else {
             Ok(())
         }

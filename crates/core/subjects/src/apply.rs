@@ -31,12 +31,23 @@ struct SchemaValue {
     deleted: bool,
 }
 
-fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
-    serde_json::from_slice(bytes).map_err(|error| error.to_string())
+/// Why a record of `_schemas` is skipped.
+#[derive(Debug, thiserror::Error)]
+pub enum ApplyError {
+    #[error("invalid key: {cause}")]
+    Key { cause: serde_json::Error },
+    #[error(transparent)]
+    Value(serde_json::Error),
+    #[error("id {id} already names version {version} of '{subject}'")]
+    IdInUse { id: i32, subject: Subject, version: i32 },
+}
+
+fn decode<'a, T: Deserialize<'a>>(value: &'a [u8]) -> Result<T, ApplyError> {
+    serde_json::from_slice(value).map_err(ApplyError::Value)
 }
 
 impl SchemaValue {
-    fn decode(bytes: Vec<u8>) -> Result<Self, String> {
+    fn decode(bytes: Vec<u8>) -> Result<Self, ApplyError> {
         match Self::decode_around_text(&bytes) {
             Some((value, text)) => Ok(Self { undecoded: Some(SchemaText::within(bytes, text)), ..value }),
             None => decode(&bytes),
@@ -59,7 +70,12 @@ impl SchemaValue {
 
 impl Registry {
     /// Applies the next record. An error says why the record was skipped; the state is then unchanged.
-    pub fn apply(&mut self, key_bytes: &[u8], value: Option<&[u8]>, timestamp_ms: i64) -> Result<(), String> {
+    pub fn apply(
+        &mut self,
+        key_bytes: &[u8],
+        value: Option<&[u8]>,
+        timestamp_ms: i64,
+    ) -> Result<(), ApplyError> {
         self.apply_owned(key_bytes, value.map(<[u8]>::to_vec), timestamp_ms)
     }
 
@@ -69,14 +85,14 @@ impl Registry {
         key_bytes: &[u8],
         mut value: Option<Vec<u8>>,
         timestamp_ms: i64,
-    ) -> Result<(), String> {
+    ) -> Result<(), ApplyError> {
         // Fast path: nearly all `_schemas` records are schema versions whose key is serialized as we would write it.
         if let Some((subject, version)) = Key::read_usual_version(key_bytes)
             && let Some(value) = value.take()
         {
             return self.put_version(&subject, version, SchemaValue::decode(value)?, timestamp_ms);
         }
-        let key: Key = decode(key_bytes).map_err(|error| format!("invalid key: {error}"))?;
+        let key: Key = serde_json::from_slice(key_bytes).map_err(|cause| ApplyError::Key { cause })?;
         match &value {
             Some(value) => self.put(&key, key_bytes, value, timestamp_ms)?,
             None => self.remove(&key, key_bytes),
@@ -87,7 +103,13 @@ impl Registry {
         Ok(())
     }
 
-    fn put(&mut self, key: &Key, key_bytes: &[u8], value: &[u8], timestamp_ms: i64) -> Result<(), String> {
+    fn put(
+        &mut self,
+        key: &Key,
+        key_bytes: &[u8],
+        value: &[u8],
+        timestamp_ms: i64,
+    ) -> Result<(), ApplyError> {
         match key {
             Key::Schema { subject, version } => {
                 self.put_version(subject, *version, SchemaValue::decode(value.to_vec())?, timestamp_ms)?
@@ -143,7 +165,7 @@ impl Registry {
         version: i32,
         value: SchemaValue,
         timestamp_ms: i64,
-    ) -> Result<(), String> {
+    ) -> Result<(), ApplyError> {
         let SchemaValue { id, schema, undecoded, schema_type, references, metadata, rule_set, deleted } =
             value;
         let mut definition = Definition::from(SchemaRequest {
@@ -164,10 +186,11 @@ impl Registry {
             // Skip a schema whose id already belongs to a different schema, as Confluent's registry does, because produced records may
             // already carry that id.
             Some(first) if first.definition.schema != definition.schema => {
-                return Err(format!(
-                    "id {id} already names version {} of '{}'",
-                    first.version, first.subject
-                ));
+                return Err(ApplyError::IdInUse {
+                    id,
+                    subject: first.subject.clone(),
+                    version: first.version,
+                });
             }
             Some(first) if *first.definition == definition => (first.definition.clone(), first.guid.clone()),
             _ => (Arc::new(definition), Arc::default()),

@@ -30,6 +30,7 @@ mod state;
 mod tags;
 mod usage;
 
+pub use apply::ApplyError;
 pub use association::{Association, AssociationFilter};
 pub use config::{CompatibilityLevel, Config};
 pub use definition::{Definition, Guid, Reference, SchemaRequest};

@@ -1,7 +1,7 @@
 //! A connector to be created, from the body of `POST /connectors` or from a file.
 
 use headwater_client::shared::LogEntry;
-use headwater_connect_data::Properties;
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_host::platform::connect::CreateConnector;
 use headwater_host::platform::json::{from_object, to_sorted};
 use serde::{Deserialize, Serialize};
@@ -23,28 +23,32 @@ impl NewConnector {
     /// Reads the three forms that `connect-standalone` accepts: `{"name":…,"config":{…}}`, a flat JSON object, and properties.
     ///
     /// # Errors
-    /// A sentence that names the cause.
-    pub fn from_file(bytes: &[u8]) -> Result<Self, String> {
+    /// A configuration error that names the cause.
+    pub fn from_file(bytes: &[u8]) -> Result<Self> {
         let text = decode(bytes);
         let (config, request) = match text.trim_start().starts_with('{') {
             true => {
-                let json: Value =
-                    serde_json::from_str(&text).map_err(|error| format!("It is not valid JSON: {error}."))?;
+                let json: Value = serde_json::from_str(&text).map_err(|error| {
+                    ConnectError::config(format!("It is not valid JSON: {error}.")).with_source(error)
+                })?;
                 let request: CreateConnector = from_object(&json).unwrap_or_default();
                 let (config, nulls) =
                     texts(if request.config.is_object() { &request.config } else { &json })?;
                 if let Some(name) = nulls.first() {
-                    return Err(format!("The setting {name} is null."));
+                    return Err(ConnectError::config(format!("The setting {name} is null.")));
                 }
                 (config, request)
             }
             false => (
-                headwater_base::properties::parse(&text).map_err(|error| error.to_string())?,
+                headwater_base::properties::parse(&text)
+                    .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?,
                 CreateConnector::default(),
             ),
         };
         let name = request.name.as_deref().or(config.get("name").map(String::as_str));
-        let name = name.ok_or("It is missing the mandatory 'name' configuration.")?.to_owned();
+        let name = name
+            .ok_or_else(|| ConnectError::config("It is missing the mandatory 'name' configuration."))?
+            .to_owned();
         Self::new(&name, config, &request.initial_state)
     }
 
@@ -54,18 +58,18 @@ impl NewConnector {
         to_sorted(self).to_string()
     }
 
-    pub(crate) fn new(name: &str, mut config: Properties, initial_state: &Value) -> Result<Self, String> {
+    pub(crate) fn new(name: &str, mut config: Properties, initial_state: &Value) -> Result<Self> {
         let name = name.trim().to_owned();
         let included = config.entry("name".to_owned()).or_insert_with(|| name.clone());
         if included.trim() != name {
-            return Err(format!(
+            return Err(ConnectError::config(format!(
                 "Connector name configuration ({included}) doesn't match connector name in the URL ({name})"
-            ));
+            )));
         }
         let initial_state = (!initial_state.is_null())
             .then(|| initial_state.as_str().unwrap_or_default().to_ascii_uppercase());
         if !matches!(initial_state.as_deref(), None | Some("RUNNING" | "PAUSED" | "STOPPED")) {
-            return Err("initial_state must be RUNNING, PAUSED or STOPPED.".to_owned());
+            return Err(ConnectError::config("initial_state must be RUNNING, PAUSED or STOPPED."));
         }
         Ok(Self { name, config, initial_state })
     }
@@ -83,14 +87,21 @@ impl NewConnector {
 
 /// Converts a JSON object to connector settings, turning numbers and booleans into strings. Returns the names of null settings
 /// separately.
-pub(crate) fn texts(json: &Value) -> Result<(Properties, Vec<String>), String> {
+pub(crate) fn texts(json: &Value) -> Result<(Properties, Vec<String>)> {
     let (mut settings, mut nulls) = (Properties::new(), Vec::new());
-    for (name, value) in json.as_object().ok_or("The connector's configuration must be a JSON object.")? {
+    for (name, value) in json
+        .as_object()
+        .ok_or_else(|| ConnectError::config("The connector's configuration must be a JSON object."))?
+    {
         match value {
             Value::Null => nulls.push(name.clone()),
             Value::String(text) => drop(settings.insert(name.clone(), text.clone())),
             Value::Bool(_) | Value::Number(_) => drop(settings.insert(name.clone(), value.to_string())),
-            _ => return Err(format!("The setting {name} must be a string, a number or a boolean.")),
+            _ => {
+                return Err(ConnectError::config(format!(
+                    "The setting {name} must be a string, a number or a boolean."
+                )));
+            }
         }
     }
     Ok((settings, nulls))
@@ -136,7 +147,9 @@ mod tests {
         for (text, cause) in
             [("{\n\"name\":1,}", "line 2"), ("a=b", "'name'"), (r#"{"name":"a","topics":["t"]}"#, "topics")]
         {
-            assert!(NewConnector::from_file(text.as_bytes()).expect_err(text).contains(cause), "{text}");
+            let error = NewConnector::from_file(text.as_bytes()).expect_err(text);
+            assert!(error.to_string().contains(cause), "{text}");
+            assert_eq!(error.kind(), ErrorKind::Config, "{text}");
         }
     }
 }

@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::shared::BaseConfig;
-use headwater_connect_data::{ConnectError, Properties};
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_connector_api::{Plugin, SourceOffsets};
 use headwater_host::{CancellationToken, Settings};
 use tokio::signal::unix::{SignalKind, signal};
 
+use crate::clients::connect_error;
 use crate::config::ConnectorConfig;
 use crate::lifecycle;
 use crate::settings::{Mode, ROWS, WorkerConfig};
@@ -25,12 +26,8 @@ const FAILURE_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// and share its tasks, so a second process for a connector with one task is a standby.
 ///
 /// # Errors
-/// A sentence about an invalid setting, or the cause of the connector's failure. An outage is retried.
-pub fn run_connector(
-    plugins: &'static [Plugin],
-    worker: Properties,
-    connector: &Properties,
-) -> Result<(), String> {
+/// An invalid setting, or the connector's failure. An outage is retried.
+pub fn run_connector(plugins: &'static [Plugin], worker: Properties, connector: &Properties) -> Result<()> {
     run_connectors(plugins, worker, std::slice::from_ref(connector), async |_| std::future::pending().await)
 }
 
@@ -42,7 +39,7 @@ impl EmbeddedWorker {
     ///
     /// # Errors
     /// The offsets topic cannot be read.
-    pub async fn offsets(&self, connector: &Properties) -> Result<SourceOffsets, ConnectError> {
+    pub async fn offsets(&self, connector: &Properties) -> Result<SourceOffsets> {
         let connector = ConnectorConfig::read(&self.0.config, connector)?;
         self.0.connector_offsets(&connector)?.read().await
     }
@@ -57,32 +54,35 @@ pub fn run_connectors(
     plugins: &'static [Plugin],
     mut worker: Properties,
     connectors: &[Properties],
-    monitor: impl AsyncFnOnce(EmbeddedWorker) -> Result<(), String>,
-) -> Result<(), String> {
+    monitor: impl AsyncFnOnce(EmbeddedWorker) -> Result<()>,
+) -> Result<()> {
     let name = connectors.first().map_or("", name_of);
     worker.entry("group.id".to_owned()).or_insert_with(|| format!("headwater-connector-{name}"));
     let client = worker.extract_if(.., |key, _| is_client_setting(key)).collect();
-    let base = BaseConfig::from_properties(&client).map_err(|error| format!("{error:#}"))?;
-    let settings = Settings::parse(ROWS, "", &worker).map_err(|error| error.0)?;
+    let base = BaseConfig::from_properties(&client)
+        .map_err(|error| connect_error(error).with_kind(ErrorKind::Config))?;
+    let settings = Settings::parse(ROWS, "", &worker)
+        .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
     let config = Arc::new(WorkerConfig::new(Mode::Embedded, settings, plugins, None));
     for connector in connectors {
-        ConnectorConfig::read(&config, connector).map_err(|error| error.to_string())?;
+        ConnectorConfig::read(&config, connector)?;
     }
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .map_err(|error| error.to_string())?;
+        .map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error))?;
     runtime.block_on(async {
-        let stop = stop_at_signal().map_err(|error| format!("signals: {error}"))?;
+        let stop = stop_at_signal()
+            .map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error).context("signals"))?;
         let open = Worker::open(config, base, format!("pid-{}", std::process::id()));
         let Some(worker) = stop.run_until_cancelled(open).await else { return Ok(()) };
-        let worker = Arc::new(worker.map_err(|error| error.to_string())?);
+        let worker = Arc::new(worker?);
         worker
             .configs
             .table
             .write(connectors.iter().map(|it| connector_entry(name_of(it), it)).collect())
             .await
-            .map_err(|error| error.to_string())?;
+            .map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error))?;
         let watch = async {
             let failure = tokio::select! {
                 () = stop.cancelled() => None,
@@ -97,7 +97,7 @@ pub fn run_connectors(
             lifecycle::run(Arc::clone(&worker), stop.clone()).await
         };
         let (outcome, failure) = tokio::join!(run, watch);
-        failure.map_or(outcome.map_err(|error| format!("{error:#}")), Err)
+        failure.map_or(outcome.map_err(connect_error), Err)
     })
 }
 
@@ -105,11 +105,11 @@ fn name_of(connector: &Properties) -> &str {
     connector.get("name").map_or("", |name| name.trim())
 }
 
-async fn first_failure(worker: &Worker) -> String {
+async fn first_failure(worker: &Worker) -> ConnectError {
     loop {
         let refusal = worker.assignment.borrow().refusal.clone();
         if let Some(cause) = refusal.or_else(|| worker.local.first_failure()) {
-            return cause;
+            return ConnectError::fatal(cause);
         }
         tokio::time::sleep(FAILURE_CHECK_INTERVAL).await;
     }

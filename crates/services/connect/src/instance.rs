@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use headwater_client::ErrorCode;
+use headwater_connect_data::ConnectError;
 use headwater_connector_api::{FileAccess, Plugin};
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{CancellationToken, Context, HttpError, TaskResult};
@@ -32,6 +33,20 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// The default directory for connectors' files, relative to the services' directory.
 const DEFAULT_FILES_DIRECTORY: &str = "connect-files";
 
+/// Why the worker cannot serve requests.
+#[derive(Clone, Debug, thiserror::Error)]
+pub(crate) enum Unavailable {
+    #[error("It is reading its topics.")]
+    Starting,
+    /// The last attempt to open the worker failed. It is retried.
+    #[error(transparent)]
+    CannotOpen(ConnectError),
+    #[error("It has failed: {0:#}")]
+    Failed(headwater_client::Error),
+    #[error("It has stopped.")]
+    Stopped,
+}
+
 pub(crate) struct Instance {
     pub context: Context,
     pub config: Arc<WorkerConfig>,
@@ -39,7 +54,7 @@ pub(crate) struct Instance {
     pub java: Option<JavaWorker>,
     is_started: AtomicBool,
     /// The worker, or why it is not open yet.
-    worker: watch::Sender<Result<Arc<Worker>, String>>,
+    worker: watch::Sender<Result<Arc<Worker>, Unavailable>>,
 }
 
 impl Instance {
@@ -50,7 +65,7 @@ impl Instance {
             registry: LocalRegistry::find(&context),
             ..WorkerConfig::new(mode, context.settings().clone(), plugins, files)
         });
-        let worker = watch::Sender::new(Err("It is reading its topics.".to_owned()));
+        let worker = watch::Sender::new(Err(Unavailable::Starting));
         let java = java::is_enabled(&config).then(|| JavaWorker::new(context.clone()));
         if java.is_none() && !config.settings.list("plugin.path").is_empty() {
             tracing::warn!("plugin.path has no effect without headwater.connect.kafka.libs");
@@ -79,7 +94,7 @@ impl Instance {
         self.is_started.load(Ordering::Acquire)
     }
 
-    pub(crate) fn current(&self) -> Result<Arc<Worker>, String> {
+    pub(crate) fn current(&self) -> Result<Arc<Worker>, Unavailable> {
         self.worker.borrow().clone()
     }
 
@@ -168,9 +183,7 @@ impl Instance {
             }
         };
         let (outcome, ()) = tokio::join!(run, run_java);
-        let cause = outcome
-            .as_ref()
-            .map_or_else(|error| format!("It has failed: {error:#}"), |()| "It has stopped.".to_owned());
+        let cause = outcome.clone().err().map_or(Unavailable::Stopped, Unavailable::Failed);
         self.worker.send_modify(|slot| *slot = Err(cause));
         Ok(outcome?)
     }
@@ -191,10 +204,11 @@ impl Instance {
                     worker.url = self.context.advertised_url();
                     return Arc::new(worker);
                 }
-                Err(error) if self.current().err().as_deref() == Some(error.message()) => {}
+                Err(error) if matches!(self.current(), Err(Unavailable::CannotOpen(last)) if last == error) =>
+                    {}
                 Err(error) => {
                     tracing::warn!(%error, "the Connect worker cannot start; retrying");
-                    self.worker.send_modify(|slot| *slot = Err(error.to_string()));
+                    self.worker.send_modify(|slot| *slot = Err(Unavailable::CannotOpen(error)));
                 }
             }
             sleep(RETRY_INTERVAL).await;

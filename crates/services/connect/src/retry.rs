@@ -54,7 +54,8 @@ impl Backoff {
         if now - *self.outage_start.get_or_insert(now) >= limit && !limit.is_zero() {
             return Err(ConnectError::fatal(format!(
                 "The outage has lasted longer than errors.retry.timeout: {cause}"
-            )));
+            ))
+            .with_source(cause.clone()));
         }
         status.set_retrying(Some(cause.message()));
         Ok(())

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use headwater_connect_data::ConnectError;
 use headwater_connector_api::{FileAccess, Plugin};
 use headwater_host::Settings;
 use headwater_host::definition::{Check, Definition, NULL, boolean, int, is, list, long, short, text};
@@ -149,21 +150,21 @@ impl WorkerConfig {
     }
 
     /// Finds a connector by its class name, or by its simple name with or without `Connector`.
-    pub(crate) fn plugin(&self, name: &str) -> Result<Plugin, String> {
+    pub(crate) fn plugin(&self, name: &str) -> Result<Plugin, ConnectError> {
         let name = features::built_in_name(name.trim());
         let class = |plugin: &Plugin| plugin.connector().class();
         let is_alias = |plugin: &&Plugin| features::is_alias(name, class(plugin));
         let exact = self.plugins.iter().find(|plugin| class(plugin) == name);
         exact.or_else(|| self.plugins.iter().find(is_alias)).copied().ok_or_else(|| {
             if let Some(message) = features::missing_feature(name) {
-                return message;
+                return ConnectError::config(message);
             }
             let classes: Vec<_> = self.plugins.iter().map(class).collect();
-            format!(
+            ConnectError::config(format!(
                 "Failed to find any class that implements Connector and which name matches {name}, available connectors are: {}. \
                  A Java plugin can run beside them: set plugin.path and headwater.connect.kafka.libs (docs/connectors/java-plugins.md).",
                 classes.join(", ")
-            )
+            ))
         })
     }
 }

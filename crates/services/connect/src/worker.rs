@@ -72,7 +72,7 @@ impl Worker {
             false => (Table::in_memory(), Table::in_memory()),
         };
         let task_thread = ClientThread::start("clients-tasks")
-            .map_err(|error| ConnectError::fatal(format!("no thread: {error}")))?;
+            .map_err(|error| ConnectError::fatal(format!("no thread: {error}")).with_source(error))?;
         let worker = Self {
             id,
             url: String::new(),

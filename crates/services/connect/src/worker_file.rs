@@ -9,10 +9,11 @@ use std::time::Duration;
 
 use headwater_client::config::{properties, providers};
 use headwater_client::shared::BaseConfig;
-use headwater_connect_data::Properties;
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_connector_api::Plugin;
-use headwater_host::{Config, Listeners, Options, Service, Settings};
+use headwater_host::{Config, Listeners, Options, Service, Settings, StartError};
 
+use crate::clients::connect_error;
 use crate::config::ConnectorConfig;
 use crate::connector_file::NewConnector;
 use crate::converters::{self, Class, Part};
@@ -52,24 +53,23 @@ static DISTRIBUTED: Service = Service {
 /// Runs a standalone worker with these connectors until SIGINT or SIGTERM.
 ///
 /// # Errors
-/// A sentence about an invalid setting or connector, an unusable offsets file, or a port that is taken.
+/// An invalid setting or connector, an unusable offsets file, or a port that is taken.
 pub fn run_standalone(
     plugins: &'static [Plugin],
     file: Properties,
     connectors: &[NewConnector],
-) -> Result<(), String> {
+) -> Result<()> {
     let mut options = translate(file, Mode::Standalone)?;
     let config = check(plugins, &options, Mode::Standalone)?;
-    OffsetStore::in_file(config.text("offset.storage.file.filename").into())
-        .map_err(|error| error.to_string())?;
+    OffsetStore::in_file(config.text("offset.storage.file.filename").into())?;
     for (index, connector) in connectors.iter().enumerate() {
         let name = &connector.name;
         if !java::is_enabled(&config) || java::foreign_class(&config, &connector.config).is_none() {
             ConnectorConfig::read(&config, &connector.config)
-                .map_err(|error| format!("Failed to create connector {name}: {error}"))?;
+                .map_err(|error| error.context(format_args!("Failed to create connector {name}")))?;
         }
         if connectors[..index].iter().any(|earlier| earlier.name == *name) {
-            return Err(format!("Connector {name} already exists"));
+            return Err(ConnectError::config(format!("Connector {name} already exists")));
         }
     }
     options.settings.insert("initial.connectors".to_owned(), serde_json::json!(connectors).to_string());
@@ -79,8 +79,8 @@ pub fn run_standalone(
 /// Runs a distributed worker until SIGINT or SIGTERM.
 ///
 /// # Errors
-/// A sentence about an invalid setting, a port that is taken, or Java workers in the group.
-pub fn run_distributed(plugins: &'static [Plugin], file: Properties) -> Result<(), String> {
+/// An invalid setting, a port that is taken, or Java workers in the group.
+pub fn run_distributed(plugins: &'static [Plugin], file: Properties) -> Result<()> {
     let options = translate(file, Mode::Distributed)?;
     let config = check(plugins, &options, Mode::Distributed)?;
     let find_java_workers = async |runtime| {
@@ -89,14 +89,15 @@ pub fn run_distributed(plugins: &'static [Plugin], file: Properties) -> Result<(
         let admin = builder.timeout(GROUP_CHECK_TIMEOUT).request_timeout(GROUP_CHECK_TIMEOUT).build()?;
         Ok::<_, headwater_client::Error>(group::find_java_workers(&admin, config.text("group.id")).await)
     };
-    match headwater_client::run(find_java_workers).map_err(|error| format!("{error:#}"))? {
-        Some(message) => Err(message),
+    match headwater_client::run(find_java_workers).map_err(connect_error)? {
+        Some(message) => Err(ConnectError::fatal(message)),
         None => serve(plugins, &DISTRIBUTED, &options),
     }
 }
 
-fn check(plugins: &'static [Plugin], options: &Options, mode: Mode) -> Result<WorkerConfig, String> {
-    let settings = Settings::parse(ROWS, "", &options.settings).map_err(|error| error.0)?;
+fn check(plugins: &'static [Plugin], options: &Options, mode: Mode) -> Result<WorkerConfig> {
+    let settings = Settings::parse(ROWS, "", &options.settings)
+        .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
     let config = WorkerConfig::new(mode, settings, plugins, None);
     let has_java = java::is_enabled(&config);
     if has_java {
@@ -107,34 +108,40 @@ fn check(plugins: &'static [Plugin], options: &Options, mode: Mode) -> Result<Wo
         .into_iter()
         .filter(|part| !has_java || Class::find(config.text(part.setting()), *part).is_some())
     {
-        converters::create(&config, &Properties::new(), part).map_err(|error| error.to_string())?;
+        converters::create(&config, &Properties::new(), part)?;
     }
     Ok(config)
 }
 
-fn serve(plugins: &'static [Plugin], service: &'static Service, options: &Options) -> Result<(), String> {
+fn serve(plugins: &'static [Plugin], service: &'static Service, options: &Options) -> Result<()> {
     PLUGINS.get_or_init(|| plugins);
-    let config = Config::read(&[service], options).map_err(|error| error.0)?;
+    let config = Config::read(&[service], options).map_err(start_error)?;
     for key in config.unknown_keys() {
         tracing::warn!("{key} has no effect");
     }
-    let listeners = Listeners::bind(&config).map_err(|error| error.0)?;
+    let listeners = Listeners::bind(&config).map_err(start_error)?;
     headwater_host::run_until_signal(&config, listeners, |url| tracing::info!(url, "Kafka Connect started"))
-        .map_err(|error| error.0)
+        .map_err(start_error)
+}
+
+fn start_error(error: StartError) -> ConnectError {
+    let kind = if matches!(error, StartError::Io { .. }) { ErrorKind::Fatal } else { ErrorKind::Config };
+    ConnectError::from_source(kind, error)
 }
 
 /// Translates a Kafka Connect worker properties file into the settings of the service host and its clients, applying Kafka's defaults.
-fn translate(file: Properties, mode: Mode) -> Result<Options, String> {
-    let (mut file, unresolved) = providers::resolve(&file).map_err(|error| error.0)?;
+fn translate(file: Properties, mode: Mode) -> Result<Options> {
+    let (mut file, unresolved) =
+        providers::resolve(&file).map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
     unresolved.iter().for_each(|warning| tracing::warn!("{warning}"));
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     let restricts = |(key, value): &(&String, &String)| {
         RESTRICTIONS.iter().any(|(name, off)| key == name && value != off)
     };
     if let Some((key, _)) = file.iter().find(restricts) {
-        return Err(format!(
+        return Err(ConnectError::config(format!(
             "This worker would not enforce {key}. It authorizes by the cluster's users and ACLs; see docs/connectors/connect.md."
-        ));
+        )));
     }
     let storage: &[&str] = match mode {
         Mode::Standalone => &["offset.storage.file.filename"],
@@ -145,7 +152,9 @@ fn translate(file: Properties, mode: Mode) -> Result<Options, String> {
         .chain(storage)
         .find(|key| !file.contains_key(**key))
     {
-        return Err(format!("Missing required configuration \"{key}\" which has no default value."));
+        return Err(ConnectError::config(format!(
+            "Missing required configuration \"{key}\" which has no default value."
+        )));
     }
     let mut settings = properties([
         ("exactly.once.source.support", "disabled"),
@@ -181,15 +190,18 @@ pub(crate) fn is_client_setting(key: &str) -> bool {
 
 /// Translates `listeners` into the service host's settings. The default is the loopback address, whereas Kafka listens on every
 /// interface.
-fn listen(file: &mut Properties, settings: &mut Properties) -> Result<(), String> {
+fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
     let mut set =
         |name: &str, value: &str| settings.insert(format!("headwater.services.{name}"), value.to_owned());
     let listener = file
         .remove("listeners")
         .filter(|it| !it.is_empty())
         .unwrap_or_else(|| "http://127.0.0.1:8083".to_owned());
-    let malformed =
-        || format!("listeners={listener}: expected one listener, http://HOST:PORT or https://HOST:PORT");
+    let malformed = || {
+        ConnectError::config(format!(
+            "listeners={listener}: expected one listener, http://HOST:PORT or https://HOST:PORT"
+        ))
+    };
     let (scheme, address) =
         listener.split_once("://").filter(|_| !listener.contains(',')).ok_or_else(malformed)?;
     let (host, port) = address.trim_end_matches('/').rsplit_once(':').ok_or_else(malformed)?;
@@ -215,9 +227,11 @@ fn listen(file: &mut Properties, settings: &mut Properties) -> Result<(), String
             stores.iter().for_each(|(key, value)| drop(set(key, value)));
             let has_key =
                 stores.iter().any(|(key, _)| ["ssl.keystore.location", "ssl.keystore.key"].contains(key));
-            has_key
-                .then_some(())
-                .ok_or_else(|| format!("listeners={listener} needs listeners.https.ssl.keystore.location"))
+            has_key.then_some(()).ok_or_else(|| {
+                ConnectError::config(format!(
+                    "listeners={listener} needs listeners.https.ssl.keystore.location"
+                ))
+            })
         }
         _ => Err(malformed()),
     }
@@ -227,7 +241,7 @@ fn listen(file: &mut Properties, settings: &mut Properties) -> Result<(), String
 mod tests {
     use super::*;
 
-    fn translated(text: &str) -> Result<Options, String> {
+    fn translated(text: &str) -> Result<Options> {
         let required =
             "bootstrap.servers=a:1\nkey.converter=K\nvalue.converter=V\noffset.storage.file.filename=f\n";
         translate(
@@ -263,7 +277,7 @@ mod tests {
             "listeners=https://a:1",
         ] {
             let key = line.split('=').next().unwrap_or_default();
-            assert!(translated(line).err().expect(line).contains(key), "{line}");
+            assert!(translated(line).err().expect(line).to_string().contains(key), "{line}");
         }
         assert!(translated("ssl.client.auth=none\nrest.extension.classes=").is_ok());
     }

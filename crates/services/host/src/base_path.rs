@@ -21,7 +21,7 @@ pub(crate) fn normalize(settings: &Settings) -> String {
 /// or JavaScript.
 pub(crate) fn check(settings: &Settings, services: &[&Service]) -> Result<(), StartError> {
     let base = normalize(settings);
-    let invalid = |reason: &str| Err(StartError::about("headwater.services.base.path", reason));
+    let invalid = |reason: &str| Err(StartError::config(format!("headwater.services.base.path: {reason}")));
     if base.contains("/.") || !base.chars().all(|it| it.is_ascii_alphanumeric() || "/-_.~".contains(it)) {
         return invalid("expected a path such as /kafka, of letters, digits and -_.~");
     }

@@ -196,7 +196,7 @@ impl Config {
             }
             (false, _) => ("there is no authentication", "secure the cluster"),
         };
-        Err(StartError(format!(
+        Err(StartError::config(format!(
             "The services' address {} can be reached from other machines, and {risk}.\nListen on 127.0.0.1, {remedy}, \
              or accept this with --allow-public (in a file: headwater.services.allow.public=true).",
             self.listener
@@ -207,7 +207,10 @@ impl Config {
 fn select(table: &[&'static Service], names: &[String]) -> Result<Vec<&'static Service>, StartError> {
     if let Some(name) = names.iter().find(|name| table.iter().all(|row| row.name != *name)) {
         let known: Vec<_> = table.iter().map(|row| row.name).collect();
-        return Err(StartError(format!("There is no service {name}. This build has: {}", known.join(", "))));
+        return Err(StartError::config(format!(
+            "There is no service {name}. This build has: {}",
+            known.join(", ")
+        )));
     }
     Ok(table
         .iter()
@@ -224,7 +227,8 @@ fn address(settings: &Settings, name: &str) -> Result<Option<HostPort>, StartErr
     }
     // Reject an address with a URL scheme, which would have no effect: HTTPS is enabled by configuring a key store.
     let address = host_port::split(text).ok().filter(|_| !text.contains("://"));
-    let invalid = || StartError(format!("{PREFIX}{name}={text}: expected HOST:PORT, such as 127.0.0.1:9021"));
+    let invalid =
+        || StartError::config(format!("{PREFIX}{name}={text}: expected HOST:PORT, such as 127.0.0.1:9021"));
     address.map(Some).ok_or_else(invalid)
 }
 
@@ -282,7 +286,7 @@ mod tests {
             ),
         ];
         for (outcome, expected) in cases {
-            let message = outcome.err().expect(expected).0;
+            let message = outcome.err().expect(expected).to_string();
             assert!(message.contains(expected), "{message}");
         }
     }

@@ -1,12 +1,13 @@
 //! Errors of requests, and of the host's start.
 
-use std::fmt;
+use std::{fmt, io};
 
 use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use headwater_base::config::ConfigError;
 use headwater_client::{ErrorCode, ErrorKind};
+use headwater_tls::Unusable;
 
 /// A failed request. A handler can return it; the host renders it in the format of the handler's service.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -56,19 +57,34 @@ impl From<headwater_client::Error> for HttpError {
     }
 }
 
-/// Why the services cannot start: a sentence for the operator.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct StartError(pub String);
-
-impl StartError {
-    pub(crate) fn about(subject: impl fmt::Display, error: impl fmt::Display) -> Self {
-        Self(format!("{subject}: {error}"))
-    }
+/// Why the services cannot start. The message is for the operator, and includes the cause.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    /// A setting is missing or invalid.
+    #[error(transparent)]
+    Config(#[from] ConfigError),
+    /// The properties of the services' Kafka clients are invalid.
+    #[error("the services' client properties: {0}")]
+    Client(headwater_client::Error),
+    /// The listeners' key store cannot be loaded.
+    #[error("headwater.services.ssl.keystore: {0}")]
+    KeyStore(Unusable),
+    /// A call to the operating system failed.
+    #[error("{context}: {cause}")]
+    Io {
+        /// The file, address or operation.
+        context: String,
+        /// The operating system's error.
+        cause: io::Error,
+    },
 }
 
-impl From<ConfigError> for StartError {
-    fn from(error: ConfigError) -> Self {
-        Self(error.0)
+impl StartError {
+    pub(crate) fn config(message: String) -> Self {
+        Self::Config(ConfigError(message))
+    }
+
+    pub(crate) fn io(context: impl fmt::Display, cause: io::Error) -> Self {
+        Self::Io { context: context.to_string(), cause }
     }
 }

@@ -60,7 +60,7 @@ struct LoadedFiles {
 impl LoadedFiles {
     fn load(config: &Config, port: u16) -> Result<Self, StartError> {
         let base = BaseConfig::from_properties(&config.options.client);
-        let base = base.map_err(|error| StartError::about("the services' client properties", error))?;
+        let base = base.map_err(StartError::Client)?;
         Ok(Self {
             base,
             tls: ServerTls::load(&config.host)?,
@@ -98,7 +98,7 @@ impl Host {
     pub fn start(config: &Config, listeners: Listeners) -> Result<Self, StartError> {
         let LoadedFiles { base, tls, peers, relying_party } = LoadedFiles::load(config, listeners.port())?;
         let uses_https = config.encrypts() || relying_party.as_ref().is_some_and(RelyingParty::is_encrypted);
-        let runtime = new_runtime().map_err(|error| StartError::about("the services' threads", error))?;
+        let runtime = new_runtime().map_err(|error| StartError::io("the services' threads", error))?;
         let handle = runtime.handle().clone();
         let _entered = handle.enter();
         let common = Arc::new(Common {
@@ -140,7 +140,7 @@ impl Host {
             url: listeners.url(config),
         };
         for (socket, routes) in listeners.sockets.into_iter().zip(start_services(config, &base, &common)) {
-            host.server.listen(socket, routes).map_err(|error| StartError::about(&host.url, error))?;
+            host.server.listen(socket, routes).map_err(|error| StartError::io(&host.url, error))?;
         }
         let stored_work = common.stored_work.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(stored_work) = stored_work.filter(|work| !work.is_empty()) {

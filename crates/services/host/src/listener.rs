@@ -39,7 +39,7 @@ impl Listeners {
             outcome => outcome,
         });
         let sockets = std::iter::once(main).chain(usual).collect::<Result<_, _>>()?;
-        Self::of(sockets).map_err(|error| StartError::about(&config.listener, error))
+        Self::of(sockets).map_err(|error| StartError::io(&config.listener, error))
     }
 
     pub(crate) fn of(sockets: Vec<TcpListener>) -> io::Result<Self> {
@@ -84,6 +84,6 @@ pub(crate) fn usual_ports(config: &Config) -> impl Iterator<Item = (usize, u16)>
 fn bind(host: &str, port: u16) -> Result<TcpListener, StartError> {
     TcpListener::bind((if host.is_empty() { "0.0.0.0" } else { host }, port)).map_err(|error| {
         let address = HostPort { host: host.to_owned(), port };
-        StartError(format!("The services cannot listen on {address}: {error}"))
+        StartError::io(format_args!("The services cannot listen on {address}"), error)
     })
 }

@@ -28,11 +28,10 @@ pub(crate) struct ServerTls {
 impl ServerTls {
     /// Loads the listeners' TLS configuration; `None` without a key store.
     pub(crate) fn load(settings: &Settings) -> Result<Option<Self>, StartError> {
-        let failed = |message| StartError::about("headwater.services.ssl.keystore", message);
-        let store =
-            key_store(&|key| settings.text(key).map(str::to_owned)).map_err(|error| failed(error.0))?;
+        let store = key_store(&|key| settings.text(key).map(str::to_owned))
+            .map_err(|error| StartError::config(format!("headwater.services.ssl.keystore: {error}")))?;
         let Some(store) = store else { return Ok(None) };
-        let current = (modified(&store), acceptor(&store).map_err(|error| failed(error.0))?);
+        let current = (modified(&store), acceptor(&store).map_err(StartError::KeyStore)?);
         Ok(Some(Self { store, current: Mutex::new(current) }))
     }
 
@@ -71,7 +70,7 @@ pub(crate) fn peer_trust_store(
     client: &Properties,
 ) -> Result<Option<Store>, StartError> {
     let own = trust_store(&|key| settings.text(key).map(str::to_owned));
-    match own.map_err(|error| StartError::about("headwater.services.ssl.truststore", error))? {
+    match own.map_err(|error| StartError::config(format!("headwater.services.ssl.truststore: {error}")))? {
         Some(store) => Ok(Some(store)),
         None => Ok(trust_store(&|key| client.get(key).map(|text| text.trim().to_owned()))?),
     }

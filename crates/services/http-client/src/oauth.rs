@@ -17,7 +17,7 @@ impl Token {
         let response = response.success().map_err(|error| error.context("Cannot get an OAuth token"))?;
         serde_json::from_slice(response.content())
             .map(Self)
-            .map_err(|why| response.unexpected("an OAuth token", why))
+            .map_err(|why| response.unexpected("an OAuth token", &why).with_source(why))
     }
 
     /// Returns a string field of the OAuth token response, such as `access_token`.

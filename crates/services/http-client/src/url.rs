@@ -17,9 +17,9 @@ pub fn parse_url(text: &str) -> Result<Url> {
 /// Validates a URL setting with [`parse_url`], in the form that `Validator::Custom` takes. An empty value is valid.
 ///
 /// # Errors
-/// Why the value is refused.
-pub fn check_url(text: &str) -> Result<(), String> {
-    if text.is_empty() { Ok(()) } else { parse_url(text).map(drop).map_err(|error| error.to_string()) }
+/// As [`parse_url`].
+pub fn check_url(text: &str) -> Result<()> {
+    if text.is_empty() { Ok(()) } else { parse_url(text).map(drop) }
 }
 
 /// Returns a URL's scheme, host and port, which are safe to display because they contain no credentials.

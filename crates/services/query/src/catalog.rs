@@ -99,12 +99,12 @@ impl State {
                 return tracing::warn!(%error, "skipping a record of the SQL catalog that is not a command");
             }
         };
-        let command = serde_json::from_str::<Command>(entry.command.get()).map_err(|error| error.to_string());
-        let applied =
-            command.and_then(|it| self.catalog.apply(&it).map(|()| it).map_err(|error| error.message));
+        let command = serde_json::from_str::<Command>(entry.command.get())
+            .map_err(|error| headwater_sql::Error::from_cause(headwater_sql::ErrorKind::Statement, error));
+        let applied = command.and_then(|it| self.catalog.apply(&it).map(|()| it));
         match applied {
             Ok(command) => self.note(&command, entry),
-            Err(reason) => {
+            Err(headwater_sql::Error { message: reason, .. }) => {
                 let message = format!(
                     "This server cannot apply command {} of the catalog, which a newer version may have written: {reason}",
                     entry.sequence

@@ -10,7 +10,7 @@ use axum::http::HeaderValue;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Schema, SchemaId};
 use headwater_serdes::{RegistryClient, SchemaText, Version, block_on};
-use headwater_sql::{Host, ProcessingError, ProcessingErrorKind, SpillFile, WriterSchema};
+use headwater_sql::{Error, ErrorKind, Host, ProcessingError, ProcessingErrorKind, SpillFile, WriterSchema};
 use headwater_streams::topology::UnusableRecord;
 use jiff::Timestamp;
 use tokio::runtime::Handle;
@@ -47,7 +47,7 @@ pub(crate) struct QueryHost {
     pub diagnostics: Mutex<Diagnostics>,
     pub query_id: String,
     authorization: Option<HeaderValue>,
-    registry: OnceLock<Result<RegistryClient, String>>,
+    registry: OnceLock<Result<RegistryClient, Error>>,
     schemas: Schemas,
     /// The runtime that fetches schemas in the background. Until it is set, schema lookups block.
     background: OnceLock<Handle>,
@@ -123,10 +123,14 @@ impl QueryHost {
         self.clone()
     }
 
-    fn registry(&self) -> Result<&RegistryClient, String> {
+    fn registry(&self) -> Result<&RegistryClient, Error> {
         let connect = || {
-            let (url, authorization) = registry_access(&self.server, self.authorization.clone())
-                .ok_or("This format needs a Schema Registry. Set headwater.sql.schema.registry.url.")?;
+            let (url, authorization) =
+                registry_access(&self.server, self.authorization.clone()).ok_or_else(|| {
+                    Error::unavailable(
+                        "This format needs a Schema Registry. Set headwater.sql.schema.registry.url.",
+                    )
+                })?;
             let mut builder =
                 RegistryClient::builder(&url).set("max.retries", "1").set("missing.id.cache.ttl.sec", "10");
             builder = builder.set("http.connect.timeout.ms", "5000").set("http.read.timeout.ms", "25000");
@@ -136,28 +140,28 @@ impl QueryHost {
             if let Some(header) = authorization.as_ref().and_then(|header| header.to_str().ok()) {
                 builder = builder.authorization(header);
             }
-            builder.build().map_err(|error| error.to_string())
+            builder.build().map_err(|error| Error::from_cause(ErrorKind::Unavailable, error))
         };
         self.registry.get_or_init(connect).as_ref().map_err(Clone::clone)
     }
 }
 
-fn found<T>(outcome: headwater_serdes::Result<T>) -> Result<Option<T>, String> {
+fn found<T>(outcome: headwater_serdes::Result<T>) -> Result<Option<T>, Error> {
     match outcome {
         Err(error) if error.is_not_found() => Ok(None),
-        outcome => outcome.map(Some).map_err(|error| error.to_string()),
+        outcome => outcome.map(Some).map_err(|error| Error::from_cause(ErrorKind::Unavailable, error)),
     }
 }
 
 impl Host for QueryHost {
     /// Looks up a record's writer schema. Returns `None` if no registry is configured, so that bytes that only resemble a schema id do
     /// not stall a query.
-    fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
+    fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, Error> {
         let Ok(registry) = self.registry() else { return Ok(None) };
-        self.schemas.get(registry, subject, id, self.background.get()).map_err(|failure| failure.message)
+        self.schemas.get(registry, subject, id, self.background.get())
     }
 
-    fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, String> {
+    fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, Error> {
         let Ok(registry) = self.registry() else { return Ok(None) };
         let Some(version) = found(block_on(registry.version(subject, Version::Latest)))? else {
             return Ok(None);
@@ -167,10 +171,12 @@ impl Host for QueryHost {
             .map(|schema| (id, schema.parsed().clone())))
     }
 
-    fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, String> {
+    fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, Error> {
         let text = SchemaText::new(schema.kind(), schema.canonical());
         let registered = block_on(self.registry()?.register(subject, &text, false));
-        registered.map(|it| it.id).map_err(|error| format!("Cannot register a schema in {subject}: {error}"))
+        registered.map(|it| it.id).map_err(|error| {
+            Error::unavailable(format!("Cannot register a schema in {subject}: {error}")).with_cause(error)
+        })
     }
 
     fn now_ms(&self) -> i64 {

@@ -17,7 +17,8 @@ pub(crate) const TOO_MANY_PUSH_QUERIES: u32 = 40_003;
 pub(crate) const ASSERTION_FAILED: u32 = 41_700;
 pub(crate) const TOO_MANY_REQUESTS: u32 = 42_900;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("{message}")]
 pub(crate) struct Failure {
     /// The ksqlDB error code: the HTTP status times 100, plus a subcode.
     pub code: u32,
@@ -113,7 +114,32 @@ impl From<headwater_sql::Error> for Failure {
                 Failure::statement(error.to_string())
             }
             headwater_sql::ErrorKind::Unavailable => Failure::unavailable(error.to_string()),
+            // An authorization failure is reported without a position, because the statement's text is not wrong.
+            headwater_sql::ErrorKind::Forbidden => {
+                return Failure::http(StatusCode::FORBIDDEN, error.message);
+            }
         };
         Failure { cause: Some(Box::new(error)), ..failure }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_sql::{Error, ErrorKind, Position};
+
+    use super::*;
+
+    #[test]
+    fn the_kind_of_a_planner_error_determines_the_error_code() {
+        let position = Some(Position { line: 1, column: 1, length: 1 });
+        for (kind, code, message) in [
+            (ErrorKind::Forbidden, 40_300, "Not authorized."),
+            (ErrorKind::Unavailable, 50_300, "line 1:1: Not authorized.\nx\n^"),
+            (ErrorKind::Statement, 40_001, "line 1:1: Not authorized.\nx\n^"),
+        ] {
+            let error = Error { kind, position, ..Error::new("Not authorized.") };
+            let failure = Failure::from(error).located("x", 0);
+            assert_eq!((failure.code, &*failure.message), (code, message));
+        }
     }
 }

@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use headwater_schema::SchemaId;
 use headwater_serdes::{RegistryClient, block_on};
-use headwater_sql::WriterSchema;
+use headwater_sql::{Error, ErrorKind, WriterSchema};
 use tokio::runtime::Handle;
 
-use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 
 const MAX_SCHEMAS: usize = 1_000;
@@ -53,7 +52,7 @@ impl Schemas {
         subject: &str,
         id: SchemaId,
         background: Option<&Handle>,
-    ) -> Result<Compiled> {
+    ) -> Result<Compiled, Error> {
         let key = (subject.to_owned(), id);
         if let Some(known) = lock(&self.compiled).get(&key) {
             return Ok(known.clone());
@@ -61,7 +60,7 @@ impl Schemas {
         let response = match background {
             None => block_on(look_up(registry.clone(), key.clone())),
             Some(runtime) => self.poll(registry, &key, runtime).ok_or_else(|| {
-                Failure::unavailable(format!("The registry has not sent the schema {id} yet."))
+                Error::unavailable(format!("The registry has not sent the schema {id} yet."))
             })?,
         };
         let failure = response.as_ref().err().filter(|error| !error.is_bad_data());
@@ -76,7 +75,7 @@ impl Schemas {
                 Ok(compiled)
             }
             Err(error) if error.is_bad_data() => Ok(None),
-            Err(error) => Err(Failure::unavailable(error.to_string())),
+            Err(error) => Err(Error::from_cause(ErrorKind::Unavailable, error)),
         }
     }
 

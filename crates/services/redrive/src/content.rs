@@ -105,13 +105,15 @@ async fn edit_part(
         return Ok(None);
     }
     let name = if part == Part::Key { "key" } else { "value" };
-    let cannot = |why: String| {
+    let cannot = |why: &dyn std::error::Error| {
         NotSent::Skipped(SkipReason::CannotEdit, format!("The {name} cannot be edited: {why}."))
     };
     let decoded = decode(options, letter, record, part).await?;
     let before = decoded.as_ref().map(|it| it.json.as_bytes()).or(bytes_of(record, part));
-    let after =
-        edits.iter().try_fold(before.map(Vec::from), |bytes, edit| edit.apply(bytes)).map_err(cannot)?;
+    let after = edits
+        .iter()
+        .try_fold(before.map(Vec::from), |bytes, edit| edit.apply(bytes))
+        .map_err(|error| cannot(&error))?;
     if after.as_deref() == before {
         return Ok(None);
     }
@@ -125,7 +127,7 @@ async fn edit_part(
                     Some(original) => codec.edit(&original[bytes.len()..], &json, &mut bytes),
                     None => codec.from_json(&json, &mut bytes),
                 };
-            encoded.map_err(|error| cannot(error.to_string()))?;
+            encoded.map_err(|error| cannot(&error))?;
             Some(bytes)
         }
         (_, after) => after,

@@ -23,28 +23,47 @@ enum Change {
     Replace { old: String, new: String },
 }
 
+/// Why an edit cannot be parsed, or does not apply to a record.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum EditError {
+    #[error("expected PATH=TEXT, such as value.count=5")]
+    NoAssignment,
+    #[error("the text to replace is empty")]
+    EmptySearchText,
+    #[error("{path} is not a path: expected key, value, key.FIELD, value.FIELD or headers.NAME")]
+    UnknownRoot { path: String },
+    #[error("{path} is not a path: expected 1 to {MAX_PATH_DEPTH} names with dots between them")]
+    InvalidFieldPath { path: String },
+    #[error("it is neither text nor a record of a known schema")]
+    NotText,
+    #[error("its array has no element {name}")]
+    NoElement { name: String },
+    #[error("{name} is not in a JSON object or array")]
+    NotInContainer { name: String },
+}
+
 impl Edit {
     /// Parses an edit of the form `PATH=TEXT`, such as `value.count=5`. If the path names a field and the text is not valid JSON, the
     /// text is used as a string.
-    pub fn set(assignment: &str) -> Result<Self, String> {
-        let (path, text) = assignment.split_once('=').ok_or("expected PATH=TEXT, such as value.count=5")?;
+    pub fn set(assignment: &str) -> Result<Self, EditError> {
+        let (path, text) = assignment.split_once('=').ok_or(EditError::NoAssignment)?;
         Self::at(path, Some(text))
     }
 
     /// Removes a field or a header, or makes the key or the value null.
-    pub fn unset(path: &str) -> Result<Self, String> {
+    pub fn unset(path: &str) -> Result<Self, EditError> {
         Self::at(path, None)
     }
 
     /// Replaces every occurrence of a text in the value, which need not be JSON.
-    pub fn replace(old: &str, new: &str) -> Result<Self, String> {
+    pub fn replace(old: &str, new: &str) -> Result<Self, EditError> {
         match old {
-            "" => Err("the text to replace is empty".to_owned()),
+            "" => Err(EditError::EmptySearchText),
             _ => Ok(Self(Change::Replace { old: old.to_owned(), new: new.to_owned() })),
         }
     }
 
-    fn at(path: &str, text: Option<&str>) -> Result<Self, String> {
+    fn at(path: &str, text: Option<&str>) -> Result<Self, EditError> {
         let (root, rest) =
             path.trim().split_once('.').map_or((path.trim(), None), |(root, rest)| (root, Some(rest)));
         let part = match (root, rest) {
@@ -54,17 +73,13 @@ impl Edit {
                 return Ok(Self(Change::Header(name.to_owned(), text.map(str::to_owned))));
             }
             _ => {
-                return Err(format!(
-                    "{path} is not a path: expected key, value, key.FIELD, value.FIELD or headers.NAME"
-                ));
+                return Err(EditError::UnknownRoot { path: path.to_owned() });
             }
         };
         let Some(rest) = rest else { return Ok(Self(Change::Whole(part, text.map(str::to_owned)))) };
         let names: Vec<String> = rest.split('.').map(str::to_owned).collect();
         if names.len() > MAX_PATH_DEPTH || names.iter().any(String::is_empty) {
-            return Err(format!(
-                "{path} is not a path: expected 1 to {MAX_PATH_DEPTH} names with dots between them"
-            ));
+            return Err(EditError::InvalidFieldPath { path: path.to_owned() });
         }
         let json = |text: &str| {
             serde_json::from_str::<&RawValue>(text).map_or_else(|_| quoted(text), |it| it.get().to_owned())
@@ -87,12 +102,12 @@ impl Edit {
     }
 
     /// Applies the edit to a record's key or value. Field edits and text replacements leave a null unchanged.
-    pub(crate) fn apply(&self, bytes: Option<Vec<u8>>) -> Result<Option<Vec<u8>>, String> {
+    pub(crate) fn apply(&self, bytes: Option<Vec<u8>>) -> Result<Option<Vec<u8>>, EditError> {
         let text = |bytes| {
             // Treat data with a 0 or 1 byte as binary: a schema id prefix starts with one, and the record after it can be valid UTF-8 by
             // chance.
             let text = String::from_utf8(bytes).ok().filter(|text| !text.contains(['\0', '\u{1}']));
-            text.ok_or("it is neither text nor a record of a known schema")
+            text.ok_or(EditError::NotText)
         };
         let edited = match (&self.0, bytes) {
             (Change::Whole(_, new), _) => new.clone(),
@@ -142,7 +157,7 @@ impl<'de> Visitor<'de> for Members<'de> {
 }
 
 /// Sets or removes the field at `path`, which is not empty. Missing objects on the way to a new field are created.
-fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, String> {
+fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, EditError> {
     let members = serde_json::from_str::<Members<'_>>(json).map(|members| members.0);
     // Try joining path segments to match an existing JSON member, because names such as that of a union branch can contain dots.
     let exists = |parts: &usize| {
@@ -159,7 +174,7 @@ fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, S
     let mut pieces = Vec::new();
     if let Ok(items) = serde_json::from_str::<Vec<&RawValue>>(json) {
         let wanted = name.parse::<usize>().ok().filter(|index| *index < items.len());
-        let wanted = wanted.ok_or_else(|| format!("its array has no element {name}"))?;
+        let wanted = wanted.ok_or_else(|| EditError::NoElement { name: name.clone() })?;
         for (index, item) in items.into_iter().enumerate() {
             pieces.extend(if index == wanted {
                 changed(Some(item.get()))?
@@ -169,7 +184,7 @@ fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, S
         }
         return Ok(format!("[{}]", pieces.join(",")));
     }
-    let members = members.map_err(|_| format!("{name} is not in a JSON object or array"))?;
+    let members = members.map_err(|_| EditError::NotInContainer { name: name.clone() })?;
     let missing = (!members.iter().any(|(existing, _)| existing == name)).then_some((name, None));
     for (member, old) in members.iter().map(|(member, value)| (member, Some(value.get()))).chain(missing) {
         let value = if member == name { changed(old)? } else { old.map(str::to_owned) };
@@ -185,7 +200,7 @@ mod tests {
 
     use super::*;
 
-    fn edited(edit: &str, value: &str) -> Result<String, String> {
+    fn edited(edit: &str, value: &str) -> Result<String, EditError> {
         let edit = if edit.contains('=') { Edit::set(edit) } else { Edit::unset(edit) }?;
         Ok(String::from_utf8_lossy(&edit.apply(Some(value.into()))?.unwrap_or_default()).into_owned())
     }
@@ -215,7 +230,7 @@ mod tests {
         for edit in ["count=5", "value..a=1", "headers.=1", "value.a.b=1", "value.list.1=1"] {
             assert!(edited(edit, r#"{"a":1,"list":[0]}"#).is_err(), "{edit}");
         }
-        assert!(edited("value.a=1", "not JSON").is_err());
+        assert_eq!(edited("value.a=1", "not JSON"), Err(EditError::NotInContainer { name: "a".to_owned() }));
         let replace = Edit::replace("a", "b");
         assert!(replace.clone().and_then(|it| it.apply(Some(b"\0\0\0\0\x01\x02a".into()))).is_err());
         assert_eq!(replace.and_then(|it| it.apply(None)), Ok(None));

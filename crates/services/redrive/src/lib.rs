@@ -31,7 +31,7 @@ mod topics;
 
 use headwater_client::Error;
 
-pub use edit::Edit;
+pub use edit::{Edit, EditError};
 pub use headwater_filter::Filter;
 pub use ledger::LEDGER_TOPIC;
 pub use ledger::copy::LedgerCopy;

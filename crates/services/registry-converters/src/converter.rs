@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{
-    ConnectError, Properties, Result, Schema, SchemaAndValue, SchemaCache, Written, json,
+    ConnectError, ErrorKind, Properties, Result, Schema, SchemaAndValue, SchemaCache, Written, json,
 };
 use headwater_serdes::{
     Frame, Part, RecordCodec, RecordError, RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType,
@@ -66,7 +66,7 @@ fn failure(error: headwater_serdes::Error) -> ConnectError {
 }
 
 fn bad_record(error: RecordError) -> ConnectError {
-    ConnectError::data(error.to_string()).with_source(error)
+    ConnectError::from_source(ErrorKind::Data, error)
 }
 
 impl RegistryConverter {

@@ -1,12 +1,14 @@
 //! The checks and errors that the Avro and Protobuf converters have in common.
 
-use headwater_connect_data::{BigDecimal, ConnectError, Logical, Result, Schema, Value, decimal_to_bytes};
+use headwater_connect_data::{
+    BigDecimal, ConnectError, ErrorKind, Logical, Result, Schema, Value, decimal_to_bytes,
+};
 use headwater_schema::binary::DecodeError;
 
 use crate::settings::Options;
 
 pub(crate) fn undecodable(error: DecodeError) -> ConnectError {
-    ConnectError::data(error.to_string())
+    ConnectError::from_source(ErrorKind::Data, error)
 }
 
 /// Creates a generic error for a record that does not match its schema. It needs no details, because the validation that precedes

@@ -73,12 +73,12 @@ impl ReplayState {
     fn apply(&self, record: ConsumerRecord) {
         let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
         let key = record.key.as_deref().unwrap_or_default();
-        if let Err(reason) = Arc::make_mut(&mut state).apply_owned(key, record.value, record.timestamp) {
+        if let Err(error) = Arc::make_mut(&mut state).apply_owned(key, record.value, record.timestamp) {
             self.skipped.store(record.offset, Ordering::Release);
             tracing::warn!(
                 topic = &*record.topic,
                 offset = record.offset,
-                reason,
+                reason = error.to_string(),
                 "skipping a record of the schemas topic"
             );
         }

@@ -90,6 +90,7 @@ pub mod connection;
 mod controller_calls;
 pub mod coordinator;
 mod copies;
+mod corrupt_batch;
 mod dead_brokers;
 pub mod faults;
 mod inter_broker;

@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use headwater_base::Offset;
 use headwater_base::config::SubjectNameStrategy;
 use headwater_base::error_code::ErrorCode;
 use headwater_records::validate::decompressed_limit;
@@ -20,6 +21,8 @@ use headwater_records::{BatchView, Record, RecordError, Scratch, validate_in_pla
 use headwater_runtime::sync::{Permit, Permits, mpsc, oneshot};
 use headwater_runtime::{IoPool, Runtime, exempt};
 use headwater_storage::partition::{Partition, Refused};
+
+use crate::corrupt_batch::CorruptBatch;
 
 /// The limit on the total size of batches that wait for schema validation. A single larger batch is counted as exactly this size.
 const MAX_WAITING_BYTES: u64 = 128 << 20;
@@ -71,7 +74,33 @@ pub enum Violation {
 pub(crate) struct SchemaValidation(OnceLock<Arc<Installed>>);
 
 /// A request to read the schemas topic up to its current end offset. The channel receives the result.
-pub(crate) type CatchUp = oneshot::Sender<Result<(), String>>;
+pub(crate) type CatchUp = oneshot::Sender<Result<(), CatchUpError>>;
+
+/// A [`CatchUp`] request failed.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("the topic {topic} cannot be read ({cause})")]
+pub(crate) struct CatchUpError {
+    pub(crate) topic: String,
+    pub(crate) cause: ReadError,
+}
+
+/// Why the schemas topic cannot be read.
+#[derive(Clone, Debug, thiserror::Error)]
+pub(crate) enum ReadError {
+    #[error(transparent)]
+    Threads(#[from] NoThreads),
+    #[error("{}", .0.name())]
+    Fetch(ErrorCode),
+    #[error("a batch after offset {from} is damaged: {cause}")]
+    Corrupt { from: Offset, cause: CorruptBatch },
+    #[error("the leader has no records at offset {0}")]
+    NoRecords(Offset),
+}
+
+/// The thread pool for validation could not be started.
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("its threads could not be started")]
+pub(crate) struct NoThreads;
 
 pub(crate) struct Installed {
     pub(crate) validator: Arc<dyn RecordValidator>,
@@ -145,9 +174,9 @@ impl SchemaValidation {
 }
 
 impl Installed {
-    pub(crate) fn threads(&self, runtime: &Runtime) -> Result<&IoPool, String> {
+    pub(crate) fn threads(&self, runtime: &Runtime) -> Result<&IoPool, NoThreads> {
         let start = || runtime.io_pool("validation", runtime.cores().max(2), MAX_WAITING_BATCHES).ok();
-        self.threads.get_or_init(start).as_ref().ok_or_else(|| "its threads could not be started".to_owned())
+        self.threads.get_or_init(start).as_ref().ok_or(NoThreads)
     }
 
     async fn catch_up(&self) -> Result<(), Refused> {
@@ -156,8 +185,8 @@ impl Installed {
         let _ = self.catch_ups.send(reply).await;
         outcome
             .await
-            .unwrap_or_else(|_| Err("the broker is stopping".to_owned()))
-            .map_err(|cause| retry_later(&cause))
+            .map_err(|_| retry_later("the broker is stopping"))?
+            .map_err(|cause| retry_later(&cause.to_string()))
     }
 }
 
@@ -171,7 +200,7 @@ impl Admission {
         version: i16,
         mut batch: Vec<u8>,
     ) -> Result<Vec<u8>, Refused> {
-        let threads = self.installed.threads(runtime).map_err(|cause| retry_later(&cause))?;
+        let threads = self.installed.threads(runtime).map_err(|cause| retry_later(&cause.to_string()))?;
         let mut is_up_to_date = !self.installed.is_loaded.load(Ordering::Acquire);
         loop {
             if is_up_to_date {

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, Offset, PartitionIndex, TopicIdPartition, Uuid};
+use headwater_base::{Offset, PartitionIndex, TopicIdPartition, Uuid};
 use headwater_records::{BatchError, Scratch, batches};
 use headwater_runtime::sync::mpsc;
 use headwater_runtime::{TaskHandle, exempt};
 
 use crate::broker::Broker;
 use crate::inter_broker::{InterBrokerSender, InternalConsumer, Leader};
-use crate::schema_validation::{CatchUp, Installed, RecordValidator};
+use crate::schema_validation::{CatchUp, CatchUpError, Installed, ReadError, RecordValidator};
 
 /// How often the schemas topic is polled, which bounds how long a deleted schema is still accepted.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
@@ -49,11 +49,11 @@ async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc:
         replies.extend(std::iter::from_fn(|| requests.try_recv().ok()));
         let outcome = follower.catch_up(&sender).await;
         let topic = follower.installed.validator.schemas_topic();
-        let outcome = outcome.map_err(|cause| format!("the topic {topic} cannot be read ({cause})"));
+        let outcome = outcome.map_err(|cause| CatchUpError { topic: topic.to_owned(), cause });
         match &outcome {
             Ok(()) => follower.installed.is_loaded.store(true, Ordering::Release),
             Err(cause) if last_outcome.is_ok() => {
-                tracing::warn!(cause, "schema validation cannot see new schemas")
+                tracing::warn!(cause = cause.to_string(), "schema validation cannot see new schemas")
             }
             Err(_) => {}
         }
@@ -67,31 +67,31 @@ async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc:
 }
 
 impl Follower {
-    async fn catch_up(&mut self, sender: &InterBrokerSender) -> Result<(), String> {
+    async fn catch_up(&mut self, sender: &InterBrokerSender) -> Result<(), ReadError> {
         let installed = Arc::clone(&self.installed);
         let (name, threads) = (installed.validator.schemas_topic(), installed.threads(&self.broker.runtime)?);
         let image = self.broker.image();
         let Some(topic_id) = image.topics.id_of(name) else { return self.start_over(None).await };
         let id = TopicIdPartition { topic_id, partition: PartitionIndex(0) };
         let leader = Leader::find(&image, self.broker.config.file(), &self.broker.partitions, id)
-            .map_err(ErrorCode::name)?;
+            .map_err(ReadError::Fetch)?;
         let source = InternalConsumer { sender, leader, topic: name, id };
-        let mut unread = source.offsets_from(self.next_offset).await.map_err(ErrorCode::name)?;
+        let mut unread = source.offsets_from(self.next_offset).await.map_err(ReadError::Fetch)?;
         // Start over if the topic was created again, or an unclean election has truncated it.
         if self.topic_id != Some(topic_id) || unread.end < self.next_offset {
             self.start_over(Some(topic_id)).await?;
-            unread = source.offsets_from(self.next_offset).await.map_err(ErrorCode::name)?;
+            unread = source.offsets_from(self.next_offset).await.map_err(ReadError::Fetch)?;
         }
         self.next_offset = unread.start;
         while self.next_offset < unread.end {
             let (from, validator) = (self.next_offset, Arc::clone(&installed.validator));
-            let bytes = source.read(from).await.map_err(ErrorCode::name)?;
+            let bytes = source.read(from).await.map_err(ReadError::Fetch)?;
             self.next_offset = threads.run(move || apply(&*validator, from, &bytes)).await?;
         }
         Ok(())
     }
 
-    async fn start_over(&mut self, topic_id: Option<Uuid>) -> Result<(), String> {
+    async fn start_over(&mut self, topic_id: Option<Uuid>) -> Result<(), ReadError> {
         if self.topic_id.is_some() {
             self.installed.is_loaded.store(false, Ordering::Release);
             let validator = Arc::clone(&self.installed.validator);
@@ -103,21 +103,22 @@ impl Follower {
 }
 
 /// Passes the schemas topic records at or after `from` to the schema validator. Returns the next offset to read, which is above `from`.
-fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<Offset, String> {
+fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<Offset, ReadError> {
     let (mut scratch, mut space, mut next) = (Scratch::new(), Vec::new(), from);
-    let damaged = |error: &dyn std::fmt::Display| format!("a batch after offset {from} is damaged: {error}");
+    let damaged = |cause| ReadError::Corrupt { from, cause };
     for batch in batches(bytes) {
         let batch = match batch {
             Ok(batch) => batch,
             Err(BatchError::Truncated { .. }) => break,
-            Err(error) => return Err(damaged(&error)),
+            Err(error) => return Err(damaged(error.into())),
         };
-        batch.verify_crc().map_err(|error| damaged(&error))?;
+        batch.verify_crc().map_err(|error| damaged(error.into()))?;
         if !batch.is_control() {
-            for record in
-                batch.records(&mut scratch, &mut space, MAX_BATCH_BYTES).map_err(|error| damaged(&error))?
+            for record in batch
+                .records(&mut scratch, &mut space, MAX_BATCH_BYTES)
+                .map_err(|error| damaged(error.into()))?
             {
-                let record = record.map_err(|error| damaged(&error))?;
+                let record = record.map_err(|error| damaged(error.into()))?;
                 if record.offset >= from && exempt(|| validator.apply(&record)).is_err() {
                     tracing::error!(offset = %record.offset, "schema validation skips a record of the schemas topic");
                 }
@@ -125,5 +126,5 @@ fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<
         }
         next = next.max(batch.last_offset() + 1);
     }
-    if next > from { Ok(next) } else { Err(format!("the leader has no records at offset {from}")) }
+    if next > from { Ok(next) } else { Err(ReadError::NoRecords(from)) }
 }

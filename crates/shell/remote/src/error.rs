@@ -5,6 +5,7 @@ use std::ops::Range;
 use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_base::{ErrorCode, Offset};
 use headwater_log::LogError;
+use headwater_storage::RequestError;
 use headwater_tier::ReplayError;
 
 use crate::store::StoreError;
@@ -28,7 +29,7 @@ pub enum RemoteError {
     #[error("no remote segment matches the leader's log at its local start offset {0}")]
     NoRestartPoint(Offset),
     #[error("a request to the leader failed: {0}")]
-    Leader(String),
+    Leader(RequestError),
     /// The replica's role, log or settings changed during the operation. This is not reported as a problem.
     #[error("the replica has changed")]
     Outdated,

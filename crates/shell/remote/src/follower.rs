@@ -10,6 +10,7 @@ use headwater_log::checkpoint::parse_epochs;
 use headwater_log::epochs::LeaderEpochs;
 use headwater_log::producer::{ProducerState, snapshot};
 use headwater_runtime::LocalBoxFuture;
+use headwater_storage::RequestError;
 use headwater_storage::partition::Partition;
 use headwater_tier::layout::ObjectKind;
 use headwater_tier::{RemoteLog, RemoteSegment};
@@ -19,17 +20,17 @@ use crate::error::RemoteError;
 use crate::segments::{get_indexes, invalid};
 use crate::store::StoreError;
 
-/// The offset and leader epoch lookups that a follower of a tiered partition sends to its leader. Errors are returned as message strings.
+/// The offset and leader epoch lookups that a follower of a tiered partition sends to its leader.
 pub trait LeaderLog {
     /// Requests the offset range that the leader has only in remote storage: from its log start offset to its local log start offset.
-    fn remote_only(&mut self) -> LocalBoxFuture<'_, Result<Range<Offset>, String>>;
+    fn remote_only(&mut self) -> LocalBoxFuture<'_, Result<Range<Offset>, RequestError>>;
 
     /// Asks the leader for the end offset of `epoch` with an OffsetForLeaderEpoch request, and returns the epoch and offset from the
     /// response.
     fn end_of_epoch(
         &mut self,
         epoch: LeaderEpoch,
-    ) -> LocalBoxFuture<'_, Result<(LeaderEpoch, Offset), String>>;
+    ) -> LocalBoxFuture<'_, Result<(LeaderEpoch, Offset), RequestError>>;
 }
 
 /// Prepares a follower to skip tiered records: selects a remote segment that ends within the leader's local log, and downloads the leader

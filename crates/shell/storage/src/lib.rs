@@ -30,6 +30,7 @@ pub mod moves;
 mod own_logs;
 pub mod partition;
 pub mod replicas;
+mod request_error;
 mod room;
 mod scrub;
 mod stop;
@@ -50,6 +51,7 @@ use incarnation_mark::IncarnationMarks;
 use moves::Moves;
 use partition::table::PartitionTable;
 use replicas::Losses;
+pub use request_error::RequestError;
 pub use stop::StoppedLogs;
 
 /// A node's log directories and partitions, and the state of their background tasks.

@@ -26,12 +26,12 @@ use headwater_metadata::directory::is_reserved;
 use headwater_runtime::IoPool;
 use headwater_runtime::sync::{Notify, Permits, lock, oneshot};
 
-use crate::Storage;
 use crate::data::DirectoryAssignment;
 use crate::folders;
 use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, Swapped};
 use crate::throttle::Throttle;
+use crate::{RequestError, Storage};
 
 /// How often a move between log directories checks whether pending appends or syncs have finished.
 const REST: Duration = Duration::from_millis(1);
@@ -63,12 +63,12 @@ pub struct Moves {
 pub struct Assignment {
     /// The partition and its target log directory.
     pub placed: DirectoryAssignment,
-    done: oneshot::Sender<Result<(), String>>,
+    done: oneshot::Sender<Result<(), RequestError>>,
 }
 
 impl Assignment {
     /// Delivers the controller's response to a log directory assignment. An error cancels the replica's move to that directory.
-    pub fn answer(self, outcome: Result<(), String>) {
+    pub fn answer(self, outcome: Result<(), RequestError>) {
         // Ignore a failed send, which only means that the replica's move to the log directory was cancelled meanwhile.
         let _ = self.done.send(outcome);
     }
@@ -90,11 +90,23 @@ pub struct Move {
 enum Failure {
     /// The move was cancelled, or the node is shutting down.
     Over,
-    /// The move between log directories failed because the source log cannot be read, or because the controller rejected the new
-    /// directory assignment.
-    Source(String),
+    /// The move must be cancelled. This does not take the target directory offline.
+    Aborted(AbortCause),
     /// The future replica cannot be written.
     Target(LogError),
+}
+
+/// Why a move cannot continue.
+#[derive(Debug, thiserror::Error)]
+enum AbortCause {
+    #[error(transparent)]
+    Read(LogError),
+    #[error("the partition is offline")]
+    PartitionOffline,
+    #[error("{reason}")]
+    TargetOffline { reason: String },
+    #[error("the controller rejected the assignment: {0}")]
+    Assignment(RequestError),
 }
 
 impl Move {
@@ -146,8 +158,7 @@ impl Moves {
         lock(&self.assignments).push(Assignment { placed, done });
         self.assigning.notify_one();
         match outcome.await {
-            Ok(answer) => answer
-                .map_err(|why| Failure::Source(format!("the controller rejected the assignment: {why}"))),
+            Ok(answer) => answer.map_err(|why| Failure::Aborted(AbortCause::Assignment(why))),
             // The controller's response does not arrive during shutdown, so stop the move; it resumes at the next startup.
             Err(_) => Err(Failure::Over),
         }
@@ -405,7 +416,7 @@ async fn run(storage: Arc<Storage>, moving: Arc<Move>) {
             return;
         }
         Err(Failure::Over) => {}
-        Err(Failure::Source(why)) => {
+        Err(Failure::Aborted(why)) => {
             tracing::warn!(partition = %name, to = %moving.target.path, %why, "moving the log to another directory was cancelled");
             cancel(&storage, Arc::clone(&moving)).await;
         }
@@ -477,7 +488,7 @@ async fn in_pool<T: Send + 'static>(
         return Err(Failure::Over);
     }
     if let Some(why) = moving.target.failure() {
-        return Err(Failure::Source(why.to_owned()));
+        return Err(Failure::Aborted(AbortCause::TargetOffline { reason: why.to_owned() }));
     }
     let of_job = Arc::clone(moving);
     pool.run(move || step(&of_job)).await

@@ -21,6 +21,17 @@ const MAX_BACKTRACKING_MATCHES: usize = 1_000;
 const MAX_INSTRUCTIONS: usize = 512;
 const MAX_AUTOMATON_BYTES: usize = 128 << 10;
 
+/// A pattern that cannot be compiled. The message is one line, without the pattern.
+#[derive(Debug, thiserror::Error)]
+pub enum SyntaxError {
+    #[error("{}", reason(.0))]
+    Linear(regex::Error),
+    #[error("{}", reason(.0))]
+    Backtracking(Box<fancy_regex::Error>),
+    #[error("unrecognized escape sequence")]
+    UnsupportedEscape,
+}
+
 /// The limit that stopped a backtracking search.
 #[derive(Debug, thiserror::Error)]
 pub enum LimitError {
@@ -44,24 +55,29 @@ pub enum Captures<'a> {
     Backtracking(fancy_regex::Captures<'a, str>),
 }
 
-/// Compiles a translated pattern. `max_program_bytes` limits a pattern that needs no backtracking. The error is one line.
-pub fn compile(translated: &str, max_program_bytes: usize) -> Result<Regex, String> {
-    match regex::RegexBuilder::new(translated).size_limit(max_program_bytes).build() {
+/// Compiles a translated pattern. `max_program_bytes` limits a pattern that needs no backtracking.
+pub fn compile(translated: &str, max_program_bytes: usize) -> Result<Regex, SyntaxError> {
+    match compile_linear(translated, max_program_bytes) {
         Ok(regex) => Ok(Regex::Linear(regex)),
-        Err(_) if has_differing_escape(translated) => Err("unrecognized escape sequence".to_owned()),
+        Err(_) if has_differing_escape(translated) => Err(SyntaxError::UnsupportedEscape),
         Err(_) if needs_backtracking(translated) => fancy_regex::RegexBuilder::new(translated)
             .backtrack_limit(MAX_BACKTRACKING_STEPS)
             .max_prog_size(MAX_INSTRUCTIONS)
             .delegate_size_limit(MAX_AUTOMATON_BYTES)
             .build()
             .map(|regex| Regex::Backtracking(Box::new(regex)))
-            .map_err(|error| reason(&error)),
-        Err(error) => Err(reason(&error)),
+            .map_err(|error| SyntaxError::Backtracking(Box::new(error))),
+        Err(error) => Err(error),
     }
 }
 
+/// Compiles a translated pattern whose searches cannot fail. Look-around and backreferences are refused.
+pub fn compile_linear(translated: &str, max_program_bytes: usize) -> Result<regex::Regex, SyntaxError> {
+    regex::RegexBuilder::new(translated).size_limit(max_program_bytes).build().map_err(SyntaxError::Linear)
+}
+
 /// Extracts the reason from a regex syntax error: the last line of its message, without the earlier lines that repeat the pattern.
-pub fn reason(error: &dyn std::error::Error) -> String {
+fn reason(error: &dyn std::error::Error) -> String {
     error.to_string().lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned()
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Kafka's formats, partitioning and messages depend on these results. Every crate that must reproduce one uses this crate.
 //!
-//! This crate has no dependencies, because nearly all other crates depend on it. Callers supply time zone rules and a regex engine.
+//! Nearly all other crates depend on this one, so it has no large dependencies: callers supply time zone rules and a regex engine.
 
 pub mod calendar;
 pub mod date_time_formatter;
@@ -14,4 +14,4 @@ mod simple_date_format;
 
 pub use hash::{hash_order, hash_order_sized, long_hash, string_hash};
 pub use number::{FloatText, big_decimal_text, parse_float};
-pub use simple_date_format::{SimpleDateFormat, ZoneInfo};
+pub use simple_date_format::{DateFormatError, SimpleDateFormat, ZoneInfo};

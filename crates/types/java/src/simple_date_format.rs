@@ -66,9 +66,19 @@ impl Part {
     }
 }
 
+/// An invalid `SimpleDateFormat` pattern. The messages are those of Java's `IllegalArgumentException`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DateFormatError {
+    #[error("Illegal pattern character '{0}'")]
+    UnknownLetter(char),
+    #[error("invalid ISO 8601 format: length={0}")]
+    OffsetLength(usize),
+    #[error("Unterminated quote")]
+    UnclosedQuote,
+}
+
 impl SimpleDateFormat {
-    /// Compiles a pattern. The error is the message of Java's `IllegalArgumentException`.
-    pub fn new(pattern: &str) -> Result<Self, String> {
+    pub fn new(pattern: &str) -> Result<Self, DateFormatError> {
         let (mut parts, mut quoted) = (Vec::new(), false);
         let mut characters = pattern.chars().peekable();
         while let Some(character) = characters.next() {
@@ -79,17 +89,17 @@ impl SimpleDateFormat {
                 _ => {
                     let count = 1 + std::iter::from_fn(|| characters.next_if_eq(&character)).count();
                     if !LETTERS.contains(character) {
-                        return Err(format!("Illegal pattern character '{character}'"));
+                        return Err(DateFormatError::UnknownLetter(character));
                     }
                     if character == 'X' && count > 3 {
-                        return Err(format!("invalid ISO 8601 format: length={count}"));
+                        return Err(DateFormatError::OffsetLength(count));
                     }
                     parts.push(Part::Field(character, count));
                 }
             }
         }
         if quoted {
-            Err("Unterminated quote".to_owned())
+            Err(DateFormatError::UnclosedQuote)
         } else {
             Ok(Self { pattern: pattern.to_owned(), parts })
         }
@@ -313,7 +323,7 @@ mod tests {
             ("'x", "Unterminated quote"),
             ("XXXXX", "invalid ISO 8601 format: length=5"),
         ] {
-            assert_eq!(SimpleDateFormat::new(pattern).expect_err("refused"), message);
+            assert_eq!(SimpleDateFormat::new(pattern).expect_err("refused").to_string(), message);
         }
     }
 }

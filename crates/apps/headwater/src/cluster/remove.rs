@@ -1,6 +1,6 @@
 //! `headwater cluster remove`: removes a node permanently, whether it is running or not.
 
-use headwater_client::ErrorCode;
+use headwater_client::{ErrorCode, TopicPartition};
 use headwater_operations::balance;
 
 use super::defaults::{self, FACTORS, IN_SYNC};
@@ -13,9 +13,38 @@ use crate::terminal::{OutputFormat, Reporter};
 use headwater_health::View;
 use headwater_health::words::{nodes, things};
 
+/// Why a node cannot be removed.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+enum Refusal {
+    #[error("There is no node {node}. The cluster has {}.", nodes(.members))]
+    UnknownNode { node: i32, members: Vec<i32> },
+    #[error("Node {node} is the last broker that is up.")]
+    LastBroker { node: i32 },
+    #[error("Node {node} is needed while others are down. Start or remove {} first.", nodes(.down))]
+    OthersDown { node: i32, down: Vec<i32> },
+    #[error(
+        "Node {node} is one of controller.quorum.voters, which cannot change. docs/operate/quorum.md explains how to make them dynamic."
+    )]
+    StaticVoter { node: i32 },
+    #[error("Node {node} is the only voter, and no other controller is up to take its place.")]
+    OnlyVoter { node: i32 },
+    #[error(
+        "Node {node} may have the only whole copy of {}, such as {example}. Start it again.\n\
+         To give these records up, delete their topics or use `kafka-leader-election --election-type unclean`.",
+        things(*.count, "partition")
+    )]
+    OnlyCopy { node: i32, count: u64, example: TopicPartition },
+    #[error(
+        "{partition} has no leader. Start {} first: the removal lowers min.insync.replicas, and the controller then no longer \
+         knows which replica is complete.",
+        nodes(.replicas)
+    )]
+    NoLeader { partition: TopicPartition, replicas: Vec<i32> },
+}
+
 pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     let view = voters::with_candidates(session).await?;
-    check(&view, node).map_err(Failure)?;
+    check(&view, node).map_err(Failure::of)?;
     if view.members[&node].broker.is_some() {
         lower_defaults(session, view.those(|it| it.broker.is_some()).len() - 1).await?;
     }
@@ -30,7 +59,7 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
         voters::settle(session, Some(node)).await?.voters()
     };
     if voters.contains(&node) {
-        return Err(Failure(no_successor(node)));
+        return Err(Failure::of(Refusal::OnlyVoter { node }));
     }
     match session.admin.unregister_broker(node).await {
         Err(error) if error.code() == Some(ErrorCode::BrokerIdNotRegistered) => {}
@@ -88,53 +117,35 @@ async fn lower_defaults(session: &Session, brokers: usize) -> Result<(), Failure
 }
 
 /// Checks that the node can be removed, before anything is changed.
-fn check(view: &View, node: i32) -> Result<(), String> {
+fn check(view: &View, node: i32) -> Result<(), Refusal> {
     let Some(member) = view.members.get(&node) else {
-        return Err(format!("There is no node {node}. The cluster has {}.", nodes(&view.those(|_| true))));
+        return Err(Refusal::UnknownNode { node, members: view.those(|_| true) });
     };
     if view.brokers().iter().all(|id| *id == node) {
-        return Err(format!("Node {node} is the last broker that is up."));
+        return Err(Refusal::LastBroker { node });
     }
     let down = view.those(|it| !it.is_up);
     if member.is_up && !down.is_empty() {
-        return Err(format!(
-            "Node {node} is needed while others are down. Start or remove {} first.",
-            nodes(&down)
-        ));
+        return Err(Refusal::OthersDown { node, down });
     }
     if member.is_voter && view.has_static_voters() {
-        return Err(format!(
-            "Node {node} is one of controller.quorum.voters, which cannot change. docs/operate/quorum.md explains how to make them dynamic."
-        ));
+        return Err(Refusal::StaticVoter { node });
     }
     if member.is_voter && view.those(|it| it.controller.is_some()) == [node] {
-        return Err(no_successor(node));
+        return Err(Refusal::OnlyVoter { node });
     }
     let lost: Vec<_> =
         view.partitions.iter().filter(|it| it.leader < 0 && it.replicas.contains(&node)).collect();
     let Some(example) = lost.first() else { return check_eligible_leaders(view, node) };
-    Err(format!(
-        "Node {node} may have the only whole copy of {}, such as {}. Start it again.\n\
-         To give these records up, delete their topics or use `kafka-leader-election --election-type unclean`.",
-        things(lost.len() as u64, "partition"),
-        example.name
-    ))
+    Err(Refusal::OnlyCopy { node, count: lost.len() as u64, example: example.name.clone() })
 }
 
 /// Refuses to remove a broker if fewer than three would remain and a partition has no leader. Such a removal lowers
 /// `min.insync.replicas`, which makes the controller clear the eligible leader replicas.
-fn check_eligible_leaders(view: &View, node: i32) -> Result<(), String> {
+fn check_eligible_leaders(view: &View, node: i32) -> Result<(), Refusal> {
     let lowers = view.members[&node].broker.is_some() && view.those(|it| it.broker.is_some()).len() <= 3;
     let Some(waiting) = view.partitions.iter().find(|it| lowers && it.leader < 0) else { return Ok(()) };
-    Err(format!(
-        "{} has no leader. Start {} first: the removal lowers min.insync.replicas, and the controller then no longer knows which replica is complete.",
-        waiting.name,
-        nodes(&waiting.replicas)
-    ))
-}
-
-fn no_successor(node: i32) -> String {
-    format!("Node {node} is the only voter, and no other controller is up to take its place.")
+    Err(Refusal::NoLeader { partition: waiting.name.clone(), replicas: waiting.replicas.clone() })
 }
 
 #[cfg(test)]
@@ -152,7 +163,7 @@ mod tests {
             ("vBB", &[2], 3, "t-0 has no leader. Start node 2 first"),
         ];
         for (nodes, replicas, node, expected) in cases {
-            let said = check(&View::sample(nodes, &[replicas]), node).expect_err(expected);
+            let said = check(&View::sample(nodes, &[replicas]), node).expect_err(expected).to_string();
             assert!(said.contains(expected), "{said}");
         }
         assert_eq!(check(&View::sample("vvV", &[&[3, 1]]), 3), Ok(()));

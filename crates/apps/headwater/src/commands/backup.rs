@@ -161,16 +161,19 @@ fn records(count: u64) -> String {
     format!("{} record{}", number(count as f64), if count == 1 { "" } else { "s" })
 }
 
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("expected a time such as 2026-03-01T14:30:00Z, or milliseconds since 1970")]
+struct InvalidTime;
+
 /// Parses Kafka's date-time format, but with optional milliseconds. Without a zone the time is UTC.
-fn parse_time(text: &str) -> Result<i64, String> {
+fn parse_time(text: &str) -> Result<i64, InvalidTime> {
     let seconds_end = "2026-03-01T14:30:00".len();
     let whole = match text.split_at_checked(seconds_end) {
         Some((start, zone)) if !zone.starts_with('.') => format!("{start}.000{zone}"),
         _ => text.to_owned(),
     };
     let parsed = text.parse().ok().or_else(|| parse_date_time(&whole.replace(' ', "T")).ok());
-    parsed
-        .ok_or_else(|| "expected a time such as 2026-03-01T14:30:00Z, or milliseconds since 1970".to_owned())
+    parsed.ok_or(InvalidTime)
 }
 
 #[cfg(test)]

@@ -12,13 +12,17 @@ use crate::remote::credentials;
 /// A topic name and its partition count; `None` uses the node's default.
 pub type FirstTopic = (String, Option<i32>);
 
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("expected NAME or NAME:PARTITIONS, such as orders:3")]
+pub struct InvalidPartitionCount;
+
 /// Parses `NAME[:PARTITIONS]`. A topic name cannot contain a colon.
-pub fn parse(text: &str) -> Result<FirstTopic, String> {
+pub fn parse(text: &str) -> Result<FirstTopic, InvalidPartitionCount> {
     match text.split_once(':') {
         None => Ok((text.to_owned(), None)),
         Some((name, partitions)) => {
             let partitions = partitions.parse().ok().filter(|count| *count > 0);
-            let partitions = partitions.ok_or("expected NAME or NAME:PARTITIONS, such as orders:3")?;
+            let partitions = partitions.ok_or(InvalidPartitionCount)?;
             Ok((name.to_owned(), Some(partitions)))
         }
     }

@@ -145,7 +145,7 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
         }
     };
     let code = outcome?;
-    stopped.map_err(|error| Failure(error.to_string()))?;
+    stopped.map_err(Failure::of)?;
     tracing::info!("stopped");
     Ok(code)
 }

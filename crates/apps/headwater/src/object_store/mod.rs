@@ -26,6 +26,19 @@ const ROOT: &str = "storage.root";
 const BUCKET: &str = "storage.s3.bucket.name";
 const KEY_PREFIX: &str = "key.prefix";
 
+/// Why the location of an object store is invalid.
+#[derive(Debug, thiserror::Error)]
+pub enum LocationError {
+    #[error("the location must be s3://BUCKET/PREFIX or a directory")]
+    Malformed,
+    #[error("the path is not UTF-8")]
+    NotUtf8,
+    #[error(transparent)]
+    Prefix(#[from] support::Unsupported),
+    #[error(transparent)]
+    Path(#[from] std::io::Error),
+}
+
 /// Creates the object store client for tiered storage; `None` unless this node is a broker with tiered storage enabled. It sends no
 /// request, so an outage of the store does not prevent startup.
 pub fn open(runtime: &Runtime, config: &NodeConfig) -> Result<Option<Arc<dyn ObjectStore>>, Failure> {
@@ -56,7 +69,7 @@ pub fn open_location(
 }
 
 /// The node settings that `--tiered-storage LOCATION` sets.
-pub fn settings_for(location: &str) -> Result<Vec<(String, String)>, String> {
+pub fn settings_for(location: &str) -> Result<Vec<(String, String)>, LocationError> {
     let mut settings =
         vec![(SYSTEM_ENABLE.to_owned(), "true".to_owned()), (MANAGER.to_owned(), MANAGER_CLASS.to_owned())];
     let mut set = |name: &str, value: &str| settings.push((format!("{PREFIX}{name}"), value.to_owned()));
@@ -70,11 +83,11 @@ pub fn settings_for(location: &str) -> Result<Vec<(String, String)>, String> {
             set(KEY_PREFIX, &prefix);
         }
     } else if location.is_empty() || location.starts_with("s3:") || location.contains("://") {
-        return Err("the location must be s3://BUCKET/PREFIX or a directory".to_owned());
+        return Err(LocationError::Malformed);
     } else {
-        let root = std::path::absolute(location).map_err(|error| error.to_string())?;
+        let root = std::path::absolute(location)?;
         set(BACKEND, DIRECTORY_CLASS);
-        set(ROOT, root.to_str().ok_or("the path is not UTF-8")?);
+        set(ROOT, root.to_str().ok_or(LocationError::NotUtf8)?);
     }
     Ok(settings)
 }

@@ -37,20 +37,35 @@ const IGNORED: &[&str] = &[
     "storage.s3.multipart.upload.part.size",
 ];
 
+/// Why an object store setting is rejected.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Unsupported {
+    #[error("client-side encryption is not supported. Use the bucket's server-side encryption")]
+    Encryption,
+    #[error("only the format kafka is supported")]
+    SegmentFormat,
+    #[error(
+        "object keys in the metadata are not read. Remove the setting if all objects have the current key.prefix"
+    )]
+    ObjectKeysInMetadata,
+    #[error("the prefix must not start with a slash, or contain `//`, `./`, `../` or control characters")]
+    KeyPrefix,
+    #[error("this setting is unknown or not supported")]
+    Unknown,
+}
+
 /// Checks whether an object store setting is supported. Returns a warning if it is accepted but has no effect, and an error if it is
 /// rejected.
-pub(super) fn check(name: &str, value: &str) -> Result<Option<&'static str>, &'static str> {
+pub(super) fn check(name: &str, value: &str) -> Result<Option<&'static str>, Unsupported> {
     let is = |expected: &str| value.eq_ignore_ascii_case(expected);
     let matches = |known: &&str| name == *known || (known.ends_with('.') && name.starts_with(*known));
     match name {
         KEY_PREFIX => check_prefix(value).map(|()| None),
-        "encryption.enabled" if !is("false") => {
-            Err("client-side encryption is not supported. Use the bucket's server-side encryption")
+        "encryption.enabled" if !is("false") => Err(Unsupported::Encryption),
+        "segment.format" if !is("kafka") => Err(Unsupported::SegmentFormat),
+        "custom.metadata.fields.include" if value.contains("OBJECT_") => {
+            Err(Unsupported::ObjectKeysInMetadata)
         }
-        "segment.format" if !is("kafka") => Err("only the format kafka is supported"),
-        "custom.metadata.fields.include" if value.contains("OBJECT_") => Err(
-            "object keys in the metadata are not read. Remove the setting if all objects have the current key.prefix",
-        ),
         "compression.enabled" if !is("false") => {
             Ok(Some("compressed segments are read, but new ones are copied unchanged"))
         }
@@ -61,18 +76,16 @@ pub(super) fn check(name: &str, value: &str) -> Result<Option<&'static str>, &'s
             Ok(Some("use headwater.remote.request.timeout.ms"))
         }
         _ if USED.iter().chain(IGNORED).any(matches) => Ok(None),
-        _ => Err("this setting is unknown or not supported"),
+        _ => Err(Unsupported::Unknown),
     }
 }
 
 /// Rejects an object key prefix that a file system or the S3 client would not use literally, such as one containing `//` or `../`.
-pub(super) fn check_prefix(prefix: &str) -> Result<(), &'static str> {
+pub(super) fn check_prefix(prefix: &str) -> Result<(), Unsupported> {
     if prefix.contains(char::is_control)
         || prefix.rsplit('/').skip(1).any(|name| matches!(name, "" | "." | ".."))
     {
-        return Err(
-            "the prefix must not start with a slash, or contain `//`, `./`, `../` or control characters",
-        );
+        return Err(Unsupported::KeyPrefix);
     }
     Ok(())
 }

@@ -41,7 +41,8 @@ impl Watch {
         }
         match self.watchdog.abort_if_stuck(work).await? {
             // On REQUEST_TIMED_OUT, check the cluster for the cause. A controller that has just lost its majority fails its pending
-            // requests before the background check for stalled requests has found the cause.
+            // requests before the background check for stalled requests has found the cause. A `Failure` has no code, so this matches
+            // Kafka's standard message for the code.
             Err(failure) if failure.0.contains(ErrorCode::RequestTimedOut.message()) => {
                 self.check().await.map_err(|cause| Failure(format!("{failure}\n{cause}")))?;
                 Err(failure)

@@ -34,7 +34,7 @@ pub fn run_connect_worker(file: Properties, connector_files: Option<&[String]>) 
         }
         None => headwater_connect::run_distributed(headwater_connector_table::CONNECTORS, file),
     };
-    outcome.map_err(Failure)
+    outcome.map_err(Failure::of)
 }
 
 /// Reads a connector's JSON or properties file and converts it to a request body for `POST /connectors`.

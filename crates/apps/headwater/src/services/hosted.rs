@@ -23,7 +23,7 @@ pub(super) const ARE_BUILT: bool = true;
 
 impl From<StartError> for Failure {
     fn from(error: StartError) -> Self {
-        Self(error.0)
+        Self::of(error)
     }
 }
 

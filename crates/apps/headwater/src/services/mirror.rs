@@ -29,10 +29,9 @@ pub fn run_mirror(
     accept_differences: bool,
 ) -> Result<bool, Failure> {
     let request = Request { source, target, settings };
-    let connectors = headwater_client::run(async |_| {
-        request.connectors().await.map_err(|error| Failure(error.to_string()))
-    })?;
+    let connectors = headwater_client::run(async |_| request.connectors().await.map_err(Failure::of))?;
     let mut reporter = Reporter { format, last: None };
+    let mut blocked = None;
     let monitor = async |worker: headwater_connect::EmbeddedWorker| {
         let mut blocked_checks = 0;
         let watch = Monitor::watch_status(
@@ -53,19 +52,20 @@ pub fn run_mirror(
                 }
             },
         );
-        watch.await.map_err(|error| error.to_string())?;
-        match &reporter.last {
-            Some((_, status)) if status.is_blocked() => Err(refusal(status)),
-            _ => Ok(()),
-        }
+        watch.await?;
+        blocked = reporter.last.take_if(|(_, status)| status.is_blocked());
+        Ok(())
     };
-    headwater_connect::run_connectors(
+    let outcome = headwater_connect::run_connectors(
         headwater_connector_table::CONNECTORS,
         request.target.clone(),
         &connectors,
         monitor,
-    )
-    .map_err(Failure)?;
+    );
+    if let Some((_, status)) = blocked {
+        return Err(Failure(refusal(&status)));
+    }
+    outcome.map_err(Failure::of)?;
     Ok(reporter.last.is_some_and(|(_, status)| status.can_switch()))
 }
 
@@ -90,14 +90,13 @@ pub fn finish_mirror(
 ) -> Result<(), Failure> {
     let request = Request { source, target, settings };
     headwater_client::run(async |_| {
-        let [connector, _] = request.connectors().await.map_err(|error| Failure(error.to_string()))?;
+        let [connector, _] = request.connectors().await.map_err(Failure::of)?;
         if verify {
-            let outcome = migration::verify(&connector).await.map_err(|error| Failure(error.to_string()))?;
+            let outcome = migration::verify(&connector).await.map_err(Failure::of)?;
             print_outcome("records", &outcome.results, &outcome.failures, format)?;
         }
         if apply_settings {
-            let outcome =
-                migration::apply_settings(&connector).await.map_err(|error| Failure(error.to_string()))?;
+            let outcome = migration::apply_settings(&connector).await.map_err(Failure::of)?;
             print_outcome("settings", &outcome.results, &outcome.failures, format)?;
         }
         Ok(())

@@ -34,7 +34,7 @@ pub fn run_sql(
             SqlFormat::Csv => Format::Csv,
         },
         columns: || Screen::of_process().columns,
-        read_script: |file| read_sql_script(Path::new(file)).map_err(|failure| failure.0),
+        read_script: |file| read_sql_script(Path::new(file)).map_err(std::io::Error::other),
         history_file,
     };
     Ok(ExitCode::from(shell.run(script) as u8))

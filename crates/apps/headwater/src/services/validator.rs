@@ -15,7 +15,7 @@ use headwater_base::config::node::NodeConfig;
 use headwater_broker::schema_validation::{BatchCheck, RecordValidator, Violation};
 use headwater_records::Record;
 use headwater_runtime::sync::lock;
-use headwater_schema::{Frame, KEY_ID_HEADER, RecordCodec, SchemaId, VALUE_ID_HEADER};
+use headwater_schema::{Frame, KEY_ID_HEADER, RecordCodec, SchemaError, SchemaId, VALUE_ID_HEADER};
 use headwater_subjects::{Deleted, Entry, Guid, Registry, Subject};
 
 use super::state::SCHEMAS_TOPIC;
@@ -42,8 +42,17 @@ struct Validator {
 #[derive(Default)]
 struct Codecs {
     /// Codecs, keyed by the GUIDs of a schema and its references. Compilation errors are cached too.
-    compiled: BTreeMap<Vec<Guid>, Result<RecordCodec, String>>,
+    compiled: BTreeMap<Vec<Guid>, Result<RecordCodec, CompileError>>,
     bytes: usize,
+}
+
+/// Why a registered schema cannot validate records.
+#[derive(Clone, Debug, thiserror::Error)]
+enum CompileError {
+    #[error(transparent)]
+    Parse(headwater_subjects::Error),
+    #[error(transparent)]
+    Codec(SchemaError),
 }
 
 impl fmt::Debug for Validator {
@@ -64,7 +73,7 @@ impl RecordValidator for Validator {
     fn apply(&self, record: &Record<'_>) {
         let (key, registry) = (record.key.unwrap_or_default(), &mut *lock(&self.registry));
         if let Err(reason) = Arc::make_mut(registry).apply(key, record.value, record.timestamp) {
-            tracing::debug!(offset = %record.offset, reason, "skipping a record of the schemas topic");
+            tracing::debug!(offset = %record.offset, reason = reason.to_string(), "skipping a record of the schemas topic");
         }
     }
 
@@ -91,8 +100,8 @@ impl Validator {
         let key: Vec<Guid> = entries().map(|entry| entry.guid()).collect();
         let cached = lock(&self.codecs).compiled.get(&key).cloned();
         let codec = cached.unwrap_or_else(|| {
-            let schema = registry.parse(&entry.subject, &entry.definition).map_err(|error| error.message);
-            let codec = schema.and_then(|schema| schema.codec().map_err(|error| error.to_string()));
+            let schema = registry.parse(&entry.subject, &entry.definition).map_err(CompileError::Parse);
+            let codec = schema.and_then(|schema| schema.codec().map_err(CompileError::Codec));
             let bytes =
                 entries().map(|entry| entry.definition.schema.len()).sum::<usize>().max(MIN_SCHEMA_BYTES);
             let mut codecs = lock(&self.codecs);

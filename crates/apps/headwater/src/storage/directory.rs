@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
+use std::num::ParseIntError;
 use std::path::Path;
 
 use headwater_base::{Uuid, properties};
@@ -10,6 +11,23 @@ use headwater_raft::format::FormattedFile;
 
 /// The file that marks a formatted log directory.
 pub const META_PROPERTIES: &str = "meta.properties";
+
+/// Why `meta.properties` cannot be read. The messages about its entries are Kafka's; none includes the file's path.
+#[derive(Debug, thiserror::Error)]
+pub enum MetaPropertiesError {
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    #[error(transparent)]
+    Syntax(#[from] properties::Unreadable),
+    #[error("Failed to find {key}")]
+    Missing { key: &'static str },
+    #[error("Unable to read {key} as a base-10 number.")]
+    NotANumber { key: &'static str, source: ParseIntError },
+    #[error("Unknown meta.properties version number {0}")]
+    UnknownVersion(i32),
+    #[error("Unable to read directory.id as a Uuid: Illegal base64 character")]
+    InvalidDirectoryId,
+}
 
 /// The contents of `meta.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,35 +43,30 @@ pub struct MetaProperties {
 }
 
 impl MetaProperties {
-    /// Parses the entries of `meta.properties`. The error messages are the same as Kafka's.
-    fn of(entries: &BTreeMap<String, String>) -> Result<Self, String> {
-        let number = |key: &str| match entries.get(key) {
-            None => Err(format!("Failed to find {key}")),
+    /// Parses the entries of `meta.properties`.
+    fn of(entries: &BTreeMap<String, String>) -> Result<Self, MetaPropertiesError> {
+        let number = |key: &'static str| match entries.get(key) {
+            None => Err(MetaPropertiesError::Missing { key }),
             Some(text) => {
-                text.trim().parse::<i32>().map_err(|_| format!("Unable to read {key} as a base-10 number."))
+                text.trim().parse::<i32>().map_err(|source| MetaPropertiesError::NotANumber { key, source })
             }
         };
         let version = if entries.contains_key("version") { number("version")? } else { 0 };
         if !(0..=1).contains(&version) {
-            return Err(format!("Unknown meta.properties version number {version}"));
+            return Err(MetaPropertiesError::UnknownVersion(version));
         }
         let node_key = if version == 0 { "broker.id" } else { "node.id" };
         let node_id = match number(node_key) {
             Ok(id) => Some(id),
-            Err(_) if version == 0 && !entries.contains_key(node_key) => None,
+            Err(MetaPropertiesError::Missing { .. }) if version == 0 => None,
             Err(error) => return Err(error),
         };
         let cluster_id = entries.get("cluster.id").cloned();
         if version == 1 && cluster_id.is_none() {
-            return Err("Failed to find cluster.id".to_owned());
+            return Err(MetaPropertiesError::Missing { key: "cluster.id" });
         }
-        let directory_id =
-            match entries.get("directory.id") {
-                None => None,
-                Some(text) => Some(text.parse().map_err(|_| {
-                    "Unable to read directory.id as a Uuid: Illegal base64 character".to_owned()
-                })?),
-            };
+        let directory_id = entries.get("directory.id").map(|text| text.parse()).transpose();
+        let directory_id = directory_id.map_err(|_| MetaPropertiesError::InvalidDirectoryId)?;
         Ok(Self { version, cluster_id, node_id, directory_id })
     }
 
@@ -69,14 +82,14 @@ impl MetaProperties {
     }
 }
 
-/// Reads a directory's `meta.properties`; `None` when there is none. The error is a message without the file's name.
-pub fn read_meta_properties(directory: &Path) -> Result<Option<MetaProperties>, String> {
+/// Reads a directory's `meta.properties`; `None` when there is none.
+pub fn read_meta_properties(directory: &Path) -> Result<Option<MetaProperties>, MetaPropertiesError> {
     let bytes = match fs::read(directory.join(META_PROPERTIES)) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error.to_string()),
+        Err(error) => return Err(error.into()),
     };
-    let entries = properties::read(&bytes).map_err(|error| error.to_string())?;
+    let entries = properties::read(&bytes)?;
     MetaProperties::of(&entries).map(Some)
 }
 

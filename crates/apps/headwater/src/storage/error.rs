@@ -1,13 +1,15 @@
 //! The errors that can occur when storage directories are formatted.
 
+use headwater_tools::releases::FeatureError;
+
 use crate::failure::Failure;
 
 /// Why formatting failed. Kafka's tool prints a different exception for each kind.
 #[derive(Debug, thiserror::Error)]
 pub enum FormatError {
     /// A `--feature` argument is not `name=level`.
-    #[error("{0}")]
-    MalformedFeature(String),
+    #[error(transparent)]
+    MalformedFeature(FeatureError),
     /// `--release-version` is not a supported release.
     #[error("{0}")]
     UnknownRelease(String),

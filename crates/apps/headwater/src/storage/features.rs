@@ -3,6 +3,7 @@
 use headwater_controller::features::{self, ELIGIBLE_LEADER_REPLICAS};
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
+use headwater_tools::releases::name_and_level;
 
 use super::error::FormatError;
 use crate::failure::Failure;
@@ -68,7 +69,7 @@ impl Levels {
             levels.metadata_version = metadata_version(name)?;
         }
         for text in named {
-            let (name, level) = name_and_level(text)?;
+            let (name, level) = name_and_level(text).map_err(FormatError::MalformedFeature)?;
             match name {
                 MetadataVersion::FEATURE if release.is_some() => {
                     return Err(Failure(
@@ -103,7 +104,7 @@ impl Levels {
             levels.eligible_leader_replicas,
             levels.metadata_version,
         )
-        .map_err(Failure)?;
+        .map_err(Failure::of)?;
         Ok(levels)
     }
 
@@ -140,21 +141,6 @@ fn no_metadata_version(level: i16) -> Failure {
     Failure(format!(
         "No MetadataVersion with feature level {level}. Valid feature levels are from {oldest} to {latest}."
     ))
-}
-
-fn name_and_level(text: &str) -> Result<(&str, i16), FormatError> {
-    let (name, level) = text.split_once('=').ok_or_else(|| {
-        FormatError::MalformedFeature(format!(
-            "Can't parse feature=level string {text}: equals sign not found."
-        ))
-    })?;
-    let parsed = level.trim().parse().map_err(|_| {
-        FormatError::MalformedFeature(format!(
-            "Can't parse feature=level string {text}: unable to parse {} as a short.",
-            level.trim()
-        ))
-    })?;
-    Ok((name.trim(), parsed))
 }
 
 fn check_level(name: &str, level: i16) -> Result<(), Failure> {

@@ -1,6 +1,7 @@
 //! Parses the initial voters of a dynamic quorum from the command line (`DynamicVoter`, `DynamicVoters`).
 
 use std::collections::BTreeSet;
+use std::num::ParseIntError;
 
 use headwater_base::{NodeId, Uuid};
 use headwater_raft::{Endpoint, ReplicaKey, VoterNode, VoterSet};
@@ -19,37 +20,61 @@ pub struct Voter {
     pub directory_id: Uuid,
 }
 
+/// Why a voter cannot be parsed, with Kafka's messages.
+#[derive(Debug, thiserror::Error)]
+enum VoterError {
+    #[error("No @ found in dynamic voter string.")]
+    MissingAtSign,
+    #[error("Invalid @ at beginning of dynamic voter string.")]
+    MissingNodeId,
+    #[error("Failed to parse node id in dynamic voter string.")]
+    MalformedNodeId(#[source] ParseIntError),
+    #[error("Invalid negative node id {0} in dynamic voter string.")]
+    NegativeNodeId(i32),
+    #[error("No hostname found after node id.")]
+    MissingHost,
+    #[error("Hostname began with left bracket, but no right bracket was found.")]
+    UnclosedBracket,
+    #[error("No colon following hostname could be found.")]
+    MissingPort,
+    #[error("Port section must start with a colon.")]
+    MissingColonAfterBracket,
+    #[error("No colon following port could be found.")]
+    MissingDirectoryId,
+    #[error("Failed to parse port in dynamic voter string.")]
+    MalformedPort(#[source] ParseIntError),
+    #[error("Invalid port {0} in dynamic voter string.")]
+    PortOutOfRange(i32),
+    #[error("Failed to parse directory ID in dynamic voter string.")]
+    MalformedDirectoryId,
+}
+
 impl Voter {
-    /// Parses one voter, with Kafka's error messages.
-    fn parse(text: &str) -> Result<Self, String> {
+    fn parse(text: &str) -> Result<Self, VoterError> {
         let text = text.trim();
-        let (id, rest) = text.split_once('@').ok_or("No @ found in dynamic voter string.")?;
+        let (id, rest) = text.split_once('@').ok_or(VoterError::MissingAtSign)?;
         if id.is_empty() {
-            return Err("Invalid @ at beginning of dynamic voter string.".to_owned());
+            return Err(VoterError::MissingNodeId);
         }
-        let node_id: i32 = id.parse().map_err(|_| "Failed to parse node id in dynamic voter string.")?;
+        let node_id: i32 = id.parse().map_err(VoterError::MalformedNodeId)?;
         if node_id < 0 {
-            return Err(format!("Invalid negative node id {node_id} in dynamic voter string."));
+            return Err(VoterError::NegativeNodeId(node_id));
         }
         if rest.is_empty() {
-            return Err("No hostname found after node id.".to_owned());
+            return Err(VoterError::MissingHost);
         }
         let (host, rest) = match rest.strip_prefix('[') {
-            Some(rest) => rest
-                .split_once(']')
-                .ok_or("Hostname began with left bracket, but no right bracket was found.")?,
+            Some(rest) => rest.split_once(']').ok_or(VoterError::UnclosedBracket)?,
             None => {
-                let end = rest.find(':').ok_or("No colon following hostname could be found.")?;
+                let end = rest.find(':').ok_or(VoterError::MissingPort)?;
                 rest.split_at(end)
             }
         };
-        let rest = rest.strip_prefix(':').ok_or("Port section must start with a colon.")?;
-        let (port, directory_id) = rest.split_once(':').ok_or("No colon following port could be found.")?;
-        let port: i32 = port.parse().map_err(|_| "Failed to parse port in dynamic voter string.")?;
-        let port =
-            u16::try_from(port).map_err(|_| format!("Invalid port {port} in dynamic voter string."))?;
-        let directory_id =
-            directory_id.parse().map_err(|_| "Failed to parse directory ID in dynamic voter string.")?;
+        let rest = rest.strip_prefix(':').ok_or(VoterError::MissingColonAfterBracket)?;
+        let (port, directory_id) = rest.split_once(':').ok_or(VoterError::MissingDirectoryId)?;
+        let port: i32 = port.parse().map_err(VoterError::MalformedPort)?;
+        let port = u16::try_from(port).map_err(|_| VoterError::PortOutOfRange(port))?;
+        let directory_id = directory_id.parse().map_err(|_| VoterError::MalformedDirectoryId)?;
         Ok(Self { node_id: NodeId(node_id), host: host.to_owned(), port, directory_id })
     }
 }
@@ -59,7 +84,7 @@ pub fn parse(text: &str) -> Result<Vec<Voter>, Failure> {
     let mut voters = Vec::new();
     let mut ids = BTreeSet::new();
     for entry in text.split(',').filter(|entry| !entry.trim().is_empty()) {
-        let voter = Voter::parse(entry).map_err(Failure)?;
+        let voter = Voter::parse(entry).map_err(Failure::of)?;
         if !ids.insert(voter.node_id) {
             return Err(Failure(format!("Node id {} was specified more than once.", voter.node_id)));
         }

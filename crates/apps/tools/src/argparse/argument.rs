@@ -2,6 +2,19 @@
 
 use super::Value;
 
+/// Why an argument's value is invalid. The messages are argparse4j's, without the argument's name.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ValueError<'t> {
+    #[error("could not convert '{text}' to {class} (For input string: \"{text}\")")]
+    Malformed { text: &'t str, class: &'static str },
+    #[error("could not convert '{text}' to Short (Value out of range. Value:\"{text}\" Radix:10)")]
+    ShortOutOfRange { text: &'t str },
+    #[error("could not convert '{text}' to Double (empty String)")]
+    EmptyDouble { text: &'t str },
+    #[error("invalid choice: '{text}' (choose from {choices})")]
+    InvalidChoice { text: &'t str, choices: String },
+}
+
 /// The type of an argument's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -189,30 +202,27 @@ impl Argument {
         }
     }
 
-    /// Parses one value. The error message does not include the argument's name.
-    pub(super) fn convert(&self, text: &str) -> Result<Value, String> {
-        let failed = |class: &str, why: String| format!("could not convert '{text}' to {class} ({why})");
-        let input = || format!("For input string: \"{text}\"");
+    /// Parses one value.
+    pub(super) fn convert<'t>(&self, text: &'t str) -> Result<Value, ValueError<'t>> {
+        let malformed = |class| ValueError::Malformed { text, class };
         let value = match self.kind {
             Kind::Text => Value::Text(text.to_owned()),
             Kind::File => Value::Text(file(text)),
             Kind::Short => match text.parse::<i32>().map(i16::try_from) {
                 Ok(Ok(number)) => Value::Integer(i32::from(number)),
-                Ok(Err(_)) => {
-                    let why = format!("Value out of range. Value:\"{text}\" Radix:10");
-                    return Err(failed("Short", why));
-                }
-                Err(_) => return Err(failed("Short", input())),
+                Ok(Err(_)) => return Err(ValueError::ShortOutOfRange { text }),
+                Err(_) => return Err(malformed("Short")),
             },
-            Kind::Integer => Value::Integer(text.parse().map_err(|_| failed("Integer", input()))?),
-            Kind::Long => Value::Long(text.parse().map_err(|_| failed("Long", input()))?),
-            Kind::Double => Value::Double(crate::java::parse_double(text).ok_or_else(|| {
-                failed("Double", if text.trim().is_empty() { "empty String".to_owned() } else { input() })
-            })?),
+            Kind::Integer => Value::Integer(text.parse().map_err(|_| malformed("Integer"))?),
+            Kind::Long => Value::Long(text.parse().map_err(|_| malformed("Long"))?),
+            Kind::Double if text.trim().is_empty() => return Err(ValueError::EmptyDouble { text }),
+            Kind::Double => {
+                Value::Double(crate::java::parse_double(text).ok_or_else(|| malformed("Double"))?)
+            }
         };
         match &value {
             Value::Integer(number) if !self.choices.is_empty() && !self.choices.contains(number) => {
-                Err(format!("invalid choice: '{text}' (choose from {})", self.choice_text()))
+                Err(ValueError::InvalidChoice { text, choices: self.choice_text() })
             }
             _ => Ok(value),
         }

@@ -253,7 +253,9 @@ impl<'a> Run<'a, '_> {
         option: &Argument,
         embedded: Option<String>,
     ) -> Result<Option<Value>, Halt<'a>> {
-        let convert = |text: String| option.convert(&text).map_err(|why| self.refused_argument(option, &why));
+        let convert = |text: String| {
+            option.convert(&text).map_err(|error| self.refused_argument(option, &error.to_string()))
+        };
         if option.count.is_single() {
             let text = match embedded {
                 Some(text) => Some(text),

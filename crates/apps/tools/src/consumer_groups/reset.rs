@@ -216,9 +216,9 @@ pub(crate) async fn prepare(
 
 /// Parses the value of `--to-datetime` into an offset reset by timestamp.
 pub(crate) fn to_datetime(text: &str) -> Result<OffsetReset, Thrown> {
-    let invalid =
-        |error| Thrown::new("java.text.ParseException", error).wrapped("java.lang.RuntimeException");
-    parse_date_time(text).map(OffsetReset::Timestamp).map_err(invalid)
+    parse_date_time(text)
+        .map(OffsetReset::Timestamp)
+        .map_err(|error| Thrown::from(error).wrapped("java.lang.RuntimeException"))
 }
 
 /// Looks up the offsets to which a group would be reset. For a reset by timestamp, warns about partitions that have no record at or after

@@ -395,7 +395,7 @@ fn control(record: &Record<'_>) -> Result<String, Thrown> {
     let message = data(message).expect("a record of the specification");
     let version = Input(value).int16().unwrap_or_default();
     let json = decode(&message, version, &mut Input(value))
-        .map_err(|error| Thrown::new("java.lang.RuntimeException", error.0))?;
+        .map_err(|error| Thrown::new("java.lang.RuntimeException", error.to_string()))?;
     Ok(format!(" {title} {json}"))
 }
 

@@ -70,35 +70,49 @@ fn text(bytes: &[u8]) -> Vec<u8> {
     utf8_text(bytes).into_bytes()
 }
 
-fn metadata(value: &[u8]) -> Result<String, DecodeError> {
+/// Why a record of the metadata log cannot be decoded, with Kafka's messages.
+#[derive(Debug, thiserror::Error)]
+enum MetadataError {
+    #[error(
+        "Could not deserialize metadata record with frame version 0. Note that upgrades from the preview release of \
+         KRaft in 2.8 to newer versions are not supported."
+    )]
+    PreviewFrame,
+    #[error(
+        "Could not deserialize metadata record due to unknown frame version {0}(only frame version 1 is supported)"
+    )]
+    UnknownFrame(i16),
+    #[error("org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id {0}")]
+    UnknownType(i16),
+    #[error("Failed to deserialize record with type {key}")]
+    Malformed { key: i16, source: Option<DecodeError> },
+    #[error("Found {count} byte(s) of garbage after {key}")]
+    TrailingBytes { key: i16, count: usize },
+    #[error("Error while reading {name}")]
+    UnreadableField { name: &'static str, source: DecodeError },
+    #[error("Value for {name} was too large.")]
+    FieldTooLarge { name: &'static str },
+}
+
+fn metadata(value: &[u8]) -> Result<String, MetadataError> {
     let mut input = Input(value);
     let frame = short(&mut input, "frame version")?;
     if frame == 0 {
-        return Err(DecodeError(
-            "Could not deserialize metadata record with frame version 0. Note that upgrades from the preview release of \
-             KRaft in 2.8 to newer versions are not supported."
-                .to_owned(),
-        ));
+        return Err(MetadataError::PreviewFrame);
     }
     if frame != 1 {
-        return Err(DecodeError(format!(
-            "Could not deserialize metadata record due to unknown frame version {frame}(only frame version 1 is supported)"
-        )));
+        return Err(MetadataError::UnknownFrame(frame));
     }
     let key = short(&mut input, "type")?;
     let version = short(&mut input, "version")?;
-    let message = metadata_record(key).ok_or_else(|| {
-        DecodeError(format!(
-            "org.apache.kafka.common.errors.UnsupportedVersionException: Unknown metadata id {key}"
-        ))
-    })?;
-    let failed = || DecodeError(format!("Failed to deserialize record with type {key}"));
+    let message = metadata_record(key).ok_or(MetadataError::UnknownType(key))?;
+    let failed = |source| MetadataError::Malformed { key, source };
     if !message.has_version(version) {
-        return Err(failed());
+        return Err(failed(None));
     }
-    let json = decode(&message, version, &mut input).map_err(|_| failed())?;
+    let json = decode(&message, version, &mut input).map_err(|error| failed(Some(error)))?;
     if !input.0.is_empty() {
-        return Err(DecodeError(format!("Found {} byte(s) of garbage after {key}", input.0.len())));
+        return Err(MetadataError::TrailingBytes { key, count: input.0.len() });
     }
     let mut name = String::new();
     for letter in message.name.chars() {
@@ -112,11 +126,11 @@ fn metadata(value: &[u8]) -> Result<String, DecodeError> {
 }
 
 /// Reads a varint field of a metadata record's frame.
-fn short(input: &mut Input<'_>, name: &str) -> Result<i16, DecodeError> {
-    let number = input.varint().map_err(|_| DecodeError(format!("Error while reading {name}")))?;
+fn short(input: &mut Input<'_>, name: &'static str) -> Result<i16, MetadataError> {
+    let number = input.varint().map_err(|source| MetadataError::UnreadableField { name, source })?;
     // Java reads the varint as signed and truncates it to 16 bits.
     if number.cast_signed() > i32::from(i16::MAX) {
-        return Err(DecodeError(format!("Value for {name} was too large.")));
+        return Err(MetadataError::FieldTooLarge { name });
     }
     Ok(number as i16)
 }

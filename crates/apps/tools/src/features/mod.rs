@@ -9,10 +9,10 @@ use headwater_protocol::messages::api_versions_response::SupportedFeatureKey;
 use crate::argparse::{Values, parse};
 use crate::cluster::{NO_BOOTSTRAP, admin, admin_config, block_on, bootstrap_properties};
 use crate::console::{Console, Stop, Thrown};
-use crate::feature_levels::{Words, dependencies, mapping};
+use crate::feature_levels::{dependencies, mapping};
 use crate::format::Format;
 use crate::json::Json;
-use crate::releases::{LATEST, METADATA_VERSION, name_and_level, release_name};
+use crate::releases::{LATEST, METADATA_VERSION, release_name};
 use crate::table::Table;
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -42,7 +42,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         }
         "feature-dependencies" => {
             let features = values.list("feature").unwrap_or_default();
-            return dependencies(&features, &WORDS, format, console).map_err(terse);
+            return dependencies(&features, format, console).map_err(terse);
         }
         _ => {}
     }
@@ -159,12 +159,6 @@ fn failed(error: headwater_client::Error) -> Thrown {
     Thrown::new(&error.class, text).wrapped("java.util.concurrent.ExecutionException")
 }
 
-fn terse(message: impl Into<String>) -> Stop {
-    Thrown::new("org.apache.kafka.server.common.TerseException", message).into()
+fn terse(message: impl ToString) -> Stop {
+    Thrown::new("org.apache.kafka.server.common.TerseException", message.to_string()).into()
 }
-
-/// The `feature=level` parser and error message of `kafka-features`.
-const WORDS: Words = Words {
-    read: name_and_level,
-    no_level: |name, level| format!("No feature:{name} with feature level {level}"),
-};

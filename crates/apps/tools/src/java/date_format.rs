@@ -15,7 +15,8 @@ pub struct DateFormat {
 impl DateFormat {
     /// Parses a pattern. Dates are formatted in the system time zone.
     pub fn new(pattern: &str) -> Result<DateFormat, Thrown> {
-        let format = SimpleDateFormat::new(pattern).map_err(Thrown::illegal_argument)?;
+        let format =
+            SimpleDateFormat::new(pattern).map_err(|error| Thrown::illegal_argument(error.to_string()))?;
         Ok(DateFormat { format, zone: Zone::local() })
     }
 

@@ -18,5 +18,5 @@ pub use number::{double_text, float_text, parse_double};
 pub use pattern::compile_pattern;
 pub use random::JavaRandom;
 pub use text::utf8_text;
-pub use time::{parse_date_time, parse_duration_ms};
-pub use uuid::parse_uuid;
+pub use time::{DateTimeError, parse_date_time, parse_duration_ms};
+pub use uuid::{UuidError, parse_uuid};

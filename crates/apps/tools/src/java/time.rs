@@ -2,16 +2,31 @@
 
 use headwater_java::calendar::{days_from_civil, days_in_month};
 
-/// Parses a date and time to epoch milliseconds, like Kafka's `Utils.getDateTime`. The error is the message of the `ParseException`.
-pub fn parse_date_time(text: &str) -> Result<i64, String> {
+use crate::console::Thrown;
+
+/// Why a text is not a date and time, with Kafka's messages.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DateTimeError {
+    #[error("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format")]
+    MissingTime,
+    #[error("Unparseable date: \"{text}\"")]
+    Unparseable { text: String },
+}
+
+impl From<DateTimeError> for Thrown {
+    fn from(error: DateTimeError) -> Self {
+        Self::new("java.text.ParseException", error.to_string())
+    }
+}
+
+/// Parses a date and time to epoch milliseconds, like Kafka's `Utils.getDateTime`.
+pub fn parse_date_time(text: &str) -> Result<i64, DateTimeError> {
     let Some((_, time)) = text.split_once('T').filter(|(_, time)| !time.is_empty()) else {
-        return Err(
-            "Error parsing timestamp. It does not contain a 'T' according to ISO8601 format".to_owned()
-        );
+        return Err(DateTimeError::MissingTime);
     };
     let time = time.split('T').next().unwrap_or_default();
     let whole = if time.contains(['+', '-', 'Z']) { text.to_owned() } else { format!("{text}Z") };
-    parse(&whole).ok_or_else(|| format!("Unparseable date: \"{whole}\""))
+    parse(&whole).ok_or(DateTimeError::Unparseable { text: whole })
 }
 
 fn parse(text: &str) -> Option<i64> {
@@ -122,7 +137,7 @@ mod tests {
         assert_eq!(parse_date_time("2024-02-29T12:34:56.789Z"), Ok(1_709_210_096_789));
         assert!(parse_date_time("2023-02-29T12:34:56.789Z").is_err());
         assert_eq!(
-            parse_date_time("2023-02-28"),
+            parse_date_time("2023-02-28").map_err(|error| error.to_string()),
             Err("Error parsing timestamp. It does not contain a 'T' according to ISO8601 format".to_owned())
         );
     }

@@ -22,15 +22,9 @@ pub fn read_coordinator_record(
     key: &[u8],
     value: Option<&[u8]>,
 ) -> Result<Option<CoordinatorRecord>, DecodeError> {
-    let no_version =
-        |name: &'static str| move |_| DecodeError(format!("Could not read version from {name}'s buffer."));
-    let unreadable = |name: &'static str, version: i16| {
-        move |error: DecodeError| {
-            DecodeError(format!(
-                "Could not read record with version {version} from {name}'s buffer due to: {error}."
-            ))
-        }
-    };
+    let no_version = |part| move |_| DecodeError::MissingVersion { part };
+    let unreadable =
+        |part, version| move |cause| DecodeError::Record { part, version, cause: Box::new(cause) };
     let mut input = Input(key);
     let kind = input.int16().map_err(no_version("key"))?;
     let Some((key_message, value_message)) = coordinator_record(of, kind) else { return Ok(None) };
@@ -40,7 +34,7 @@ pub fn read_coordinator_record(
         let mut input = Input(value);
         let version = input.int16().map_err(no_version("value"))?;
         if !value_message.has_version(version) {
-            return Err(DecodeError(format!("Found an unknown record version {version} for {kind} type")));
+            return Err(DecodeError::UnknownVersion { kind, version });
         }
         let value = decode(&value_message, version, &mut input).map_err(unreadable("value", version))?;
         record.value = Some((version, value));

@@ -6,10 +6,22 @@ use super::notation::{Field, Message};
 use crate::java::utf8_text;
 use crate::json::Json;
 
-/// The reason why a message could not be decoded.
+/// Why a message or a coordinator's record cannot be decoded, with Kafka's messages. `part` is `key` or `value`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct DecodeError(pub String);
+pub enum DecodeError {
+    #[error("Error reading byte array of {count} byte(s): only {available} byte(s) available")]
+    Truncated { count: usize, available: usize },
+    #[error("Varint is too long, the most significant bit in the 5th byte is set")]
+    VarintTooLong,
+    #[error("non-nullable field {field} was serialized as null")]
+    Null { field: String },
+    #[error("Could not read version from {part}'s buffer.")]
+    MissingVersion { part: &'static str },
+    #[error("Found an unknown record version {version} for {kind} type")]
+    UnknownVersion { kind: i16, version: i16 },
+    #[error("Could not read record with version {version} from {part}'s buffer due to: {cause}.")]
+    Record { part: &'static str, version: i16, cause: Box<DecodeError> },
+}
 
 /// The remaining input bytes.
 #[derive(Clone, Copy, Debug)]
@@ -22,10 +34,7 @@ impl<'a> Input<'a> {
                 self.0 = rest;
                 Ok(taken)
             }
-            None => Err(DecodeError(format!(
-                "Error reading byte array of {count} byte(s): only {} byte(s) available",
-                self.0.len()
-            ))),
+            None => Err(DecodeError::Truncated { count, available: self.0.len() }),
         }
     }
 
@@ -53,7 +62,7 @@ impl<'a> Input<'a> {
                 return Ok(value);
             }
         }
-        Err(DecodeError("Varint is too long, the most significant bit in the 5th byte is set".to_owned()))
+        Err(DecodeError::VarintTooLong)
     }
 
     /// A length of a string, bytes or an array; `None` is null.
@@ -129,7 +138,7 @@ impl Reader<'_> {
         if field.nullable.is_some_and(|nullable| nullable.contain(self.version)) {
             return Ok(Json::Null);
         }
-        Err(DecodeError(format!("non-nullable field {} was serialized as null", field.name)))
+        Err(DecodeError::Null { field: field.name.clone() })
     }
 
     fn value(&self, field: &Field, input: &mut Input<'_>) -> Result<Json, DecodeError> {

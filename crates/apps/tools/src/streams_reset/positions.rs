@@ -151,7 +151,7 @@ impl Reset<'_> {
         if let Some(text) = self.options.value("to-datetime")? {
             let parsed = parse_date_time(&text)
                 .inspect_err(|_| console.error_line("ERROR: Resetting offsets failed."));
-            return Ok(Some(parsed.map_err(|message| Thrown::new(PARSE_EXCEPTION, message))?));
+            return Ok(Some(parsed.map_err(Thrown::from)?));
         }
         let Some(text) = self.options.value("by-duration")? else { return Ok(None) };
         let duration_ms = parse_duration_ms(&text).ok_or_else(|| {

@@ -125,6 +125,6 @@ async fn alter(admin: &Admin, options: &OptionSet<'_>) -> Result<(), Stop> {
 /// The id that `--topic-id` names, unless it is the zero id.
 fn topic_id(options: &OptionSet<'_>) -> Result<Option<Uuid>, Stop> {
     let Some(text) = options.value("topic-id")? else { return Ok(None) };
-    let id = crate::java::parse_uuid(&text).map_err(Thrown::illegal_argument)?;
+    let id = crate::java::parse_uuid(&text).map_err(|error| Thrown::illegal_argument(error.to_string()))?;
     Ok(Some(id).filter(|id| !id.is_zero()))
 }

@@ -7,7 +7,7 @@ pub(crate) mod role;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, Properties, Result, Secret};
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result, Secret};
 use headwater_connector_api::async_trait;
 use headwater_http_client::{Client, Options, Proxy, Tls};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredential, AwsCredentialProvider};
@@ -39,7 +39,12 @@ pub(crate) enum Source {
 
 impl Source {
     /// Selects the source of AWS credentials without sending a request.
-    pub fn find(config: &AwsConfig, environment: &Environment, region: &str) -> Result<Self> {
+    pub fn find(
+        config: &AwsConfig,
+        environment: &Environment,
+        region: &str,
+        process_name: &str,
+    ) -> Result<Self> {
         if let Some(key) = from_settings(config)? {
             return Ok(Self::Static(key));
         }
@@ -67,7 +72,7 @@ impl Source {
         if let Some(source) = web_identity(names.map(|name| profile.get(name).map(String::as_str)))? {
             return Ok(source);
         }
-        if let Some(key) = from_profile(&profile)? {
+        if let Some(key) = from_profile(&profile, process_name)? {
             return Ok(Self::Static(key));
         }
         if let Some(container) = Container::find(environment)? {
@@ -75,7 +80,7 @@ impl Source {
         }
         if variable("AWS_EC2_METADATA_DISABLED").is_some_and(|value| value.eq_ignore_ascii_case("true")) {
             return Err(ConnectError::config(format!(
-                "No AWS credentials were found. Set {KEY_ID} and {SECRET_KEY}, or give the worker credentials by its \
+                "No AWS credentials were found. Set {KEY_ID} and {SECRET_KEY}, or give the {process_name} credentials by its \
                  environment, a profile, a web identity or its container; AWS_EC2_METADATA_DISABLED excludes the instance's"
             )));
         }
@@ -116,10 +121,10 @@ pub(crate) fn from_settings(config: &AwsConfig) -> Result<Option<AwsCredential>>
     checked_key([KEY_ID, SECRET_KEY, SESSION_TOKEN], [config.key_id.as_deref(), secret, token])
 }
 
-fn from_profile(profile: &Properties) -> Result<Option<AwsCredential>> {
+fn from_profile(profile: &Properties, process_name: &str) -> Result<Option<AwsCredential>> {
     if let Some(name) = UNSUPPORTED_IN_PROFILES.iter().find(|name| profile.contains_key(**name)) {
         return Err(ConnectError::config(format!(
-            "The worker's AWS profile has {name}, which is not supported. Use an access key or a web identity"
+            "The {process_name}'s AWS profile has {name}, which is not supported. Use an access key or a web identity"
         )));
     }
     let property = |name: &str| profile.get(name).map(String::as_str).filter(|value| !value.is_empty());
@@ -156,7 +161,7 @@ fn provider_of(builder: AmazonS3Builder, client: Client) -> Result<AwsCredential
         builder.with_bucket_name("unused").with_retry(retry).with_http_connector(Transport(client)).build();
     store
         .map(|store| store.credentials().clone())
-        .map_err(|error| ConnectError::config(error.to_string()).with_source(error))
+        .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
 }
 
 /// Wraps an AWS credential provider and adds the name of the credential source to its errors.

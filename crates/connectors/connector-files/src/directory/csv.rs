@@ -6,6 +6,7 @@ use std::io;
 use headwater_connect_data::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
 use headwater_import::{RowParser, RowState};
 
+use super::row_error::RowError;
 use super::text::TextFile;
 use super::upload::Upload;
 use crate::lines::MAX_LINE_BYTES;
@@ -21,7 +22,7 @@ impl Rows {
     }
 
     /// Reads the cells of the next CSV row. Returns `None` at the end of the file, or if the row may still be only partly written.
-    pub fn next(&mut self, file: &mut TextFile<'_>) -> io::Result<Option<Result<Vec<&str>, String>>> {
+    pub fn next(&mut self, file: &mut TextFile<'_>) -> io::Result<Option<Result<Vec<&str>, RowError>>> {
         let first_line = file.line_number + 1;
         self.0.clear();
         for index in 0.. {
@@ -32,10 +33,7 @@ impl Rows {
                     state => state,
                 },
                 None => {
-                    let problem = format!(
-                        "a quote is not closed before the end of the file in line {}",
-                        file.line_number
-                    );
+                    let problem = RowError::UnclosedQuote { last_line: file.line_number };
                     return Ok((index > 0 && file.upload == Upload::Finished).then_some(Err(problem)));
                 }
             };
@@ -64,9 +62,9 @@ fn used<'a, 'b>(cells: &'a [&'b str]) -> &'a [&'b str] {
 
 impl Header {
     /// Builds the record schema from a CSV header row. `shared` is the previous header's schema, which is reused if it is equal.
-    pub fn new(cells: &[&str], line: u64, shared: &mut Option<Schema>) -> Result<Self, String> {
+    pub fn new(cells: &[&str], line: u64, shared: &mut Option<Schema>) -> Result<Self, RowError> {
         if cells.len() > MAX_COLUMNS {
-            return Err(format!("the header row has more than {MAX_COLUMNS} columns"));
+            return Err(RowError::TooManyColumns { limit: MAX_COLUMNS });
         }
         let builder =
             used(cells).iter().zip(1..).fold(SchemaBuilder::structure(), |builder, (name, number)| {
@@ -81,7 +79,7 @@ impl Header {
             .enumerate()
             .find(|(index, field)| schema.field_index(&field.name) != Some(*index))
         {
-            return Err(format!("the header row has the column {} twice", field.name));
+            return Err(RowError::DuplicateColumn { name: field.name.to_string() });
         }
         let schema = shared.take().filter(|shared| *shared == schema).unwrap_or(schema);
         *shared = Some(schema.clone());
@@ -89,21 +87,16 @@ impl Header {
     }
 
     /// Converts a CSV row to a struct. An empty cell becomes a null field, and a blank row a null value.
-    pub fn value(&self, cells: &[&str]) -> Result<SchemaAndValue, String> {
+    pub fn value(&self, cells: &[&str]) -> Result<SchemaAndValue, RowError> {
         let (columns, used) = (self.schema.fields().len(), used(cells).len());
         if used == 0 {
             return Ok(SchemaAndValue::NULL);
         }
-        if used > columns || cells.len() < columns {
-            let (count, line) = (if used > columns { used } else { cells.len() }, self.line);
-            let hint = if used > columns {
-                "; set skip.lines if that line is a title, and quote cells that contain the separator"
-            } else {
-                ""
-            };
-            return Err(format!(
-                "the row has {count} cells, but the header row in line {line} has {columns}{hint}"
-            ));
+        if used > columns {
+            return Err(RowError::TooManyCells { cells: used, columns, header_line: self.line });
+        }
+        if cells.len() < columns {
+            return Err(RowError::TooFewCells { cells: cells.len(), columns, header_line: self.line });
         }
         let values =
             cells[..columns].iter().map(|cell| if cell.is_empty() { Value::Null } else { (*cell).into() });

@@ -3,6 +3,7 @@
 mod csv;
 mod cursor;
 mod reader;
+mod row_error;
 mod scanner;
 mod text;
 mod upload;
@@ -11,7 +12,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, ErrorTolerance, FromSetting, Named, RawValue, Validator, choices, settings,
+    ConfigDef, ConfigProblem, ConnectError, ErrorTolerance, FromSetting, Named, RawValue, Validator, choices,
+    settings,
 };
 use headwater_connector_api::{
     Connector, Context, FilePath, Problem, Properties, Result, SourceBatch, SourceConnector, SourceOffsets,
@@ -71,11 +73,11 @@ settings! {
 struct Separator(u8);
 
 impl Separator {
-    fn new(text: &str) -> Result<Self, String> {
+    fn new(text: &str) -> Result<Self> {
         match text.as_bytes() {
             b"tab" | b"\\t" => Ok(Self(b'\t')),
             [separator] if *separator != b'"' => Ok(Self(*separator)),
-            _ => Err("Expected one ASCII character other than a quote, or tab".to_owned()),
+            _ => Err(ConnectError::config("Expected one ASCII character other than a quote, or tab")),
         }
     }
 }

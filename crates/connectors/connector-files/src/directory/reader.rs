@@ -10,6 +10,7 @@ use headwater_import::{declared_delimiter, detect_delimiter};
 
 use super::csv::{Header, Rows};
 use super::cursor::{Cursor, Place};
+use super::row_error::RowError;
 use super::text::TextFile;
 use super::upload::Upload;
 use super::{FileFormat, Settings};
@@ -35,8 +36,8 @@ enum Format {
     Csv(Box<Rows>, Header),
 }
 
-/// The line number at which a row starts, and its parsed value or an error message. A blank row has a null value.
-type Row = (u64, Result<SchemaAndValue, String>);
+/// The line number at which a row starts, and its parsed value or an error. A blank row has a null value.
+type Row = (u64, Result<SchemaAndValue, RowError>);
 
 impl Reader<'_> {
     /// Reads the next batch of rows; the cursor is unchanged if there are none. An invalid row ends the batch and fails the next call.
@@ -68,7 +69,7 @@ impl Reader<'_> {
                     self.context.warn(format!("{} line {line} is skipped: {problem}", self.name));
                     batch.skipped += 1;
                 }
-                Err(problem) if end == start => return Err(self.bad_line(line, &problem)),
+                Err(problem) if end == start => return Err(self.bad_line(line, problem)),
                 Err(_) => break,
             }
             open_row = text.is_unterminated().then_some(end);
@@ -110,8 +111,8 @@ impl Reader<'_> {
         if is_content { error.with_kind(ErrorKind::Data) } else { error }
     }
 
-    fn bad_line(&self, line: u64, problem: &str) -> ConnectError {
-        ConnectError::data(format!("{} line {line}: {problem}", self.name))
+    fn bad_line(&self, line: u64, problem: RowError) -> ConnectError {
+        ConnectError::data(format!("{} line {line}: {problem}", self.name)).with_source(problem)
     }
 
     /// Determines the file's format by reading up to the first data row. `None` if the file ends before that.
@@ -145,19 +146,19 @@ impl Reader<'_> {
             let header = names.and_then(|names| Header::new(&names, before.1 + 1, shared_schema));
             return Ok(Some(Format::Csv(
                 rows,
-                header.map_err(|problem| self.bad_line(before.1 + 1, &problem))?,
+                header.map_err(|problem| self.bad_line(before.1 + 1, problem))?,
             )));
         }
     }
 
-    fn record(&self, value: SchemaAndValue) -> Result<Option<Record>, String> {
+    fn record(&self, value: SchemaAndValue) -> Result<Option<Record>, RowError> {
         let key = match self.settings.key_field.as_ref().map(|name| (name, value.value.get(name))) {
             _ if value.value.is_null() => return Ok(None),
             None | Some((_, Some(Value::Null))) => SchemaAndValue::NULL,
             Some((_, Some(key))) => {
                 SchemaAndValue::new(Schema::required(SchemaType::String), key.to_string())
             }
-            Some((name, None)) => return Err(format!("there is no field {name} (key.field)")),
+            Some((name, None)) => return Err(RowError::MissingKeyField { name: name.clone() }),
         };
         Ok(Some(Record::new(Arc::clone(&self.settings.topic), key, value)))
     }
@@ -204,19 +205,16 @@ fn is_json(name: &str, first_line: &str) -> bool {
         || start.trim_start_matches('[').starts_with('{')
 }
 
-fn json_object(line: &str) -> Result<SchemaAndValue, String> {
-    const HINT: &str = "JSON Lines has one complete object on each line";
+fn json_object(line: &str) -> Result<SchemaAndValue, RowError> {
     if line.trim().is_empty() {
         return Ok(SchemaAndValue::NULL);
     }
     match json::read(line, None, json::Options::default()) {
         Ok(object @ Value::Map(_)) => match first_inexact_number(line) {
-            Some(number) => {
-                Err(format!("the number {number:.40} does not fit into 64 bits; write it as a string"))
-            }
+            Some(number) => Err(RowError::InexactNumber { number: number.to_owned() }),
             None => Ok(SchemaAndValue::schemaless(object)),
         },
-        Ok(_) => Err(format!("it is not an object; {HINT}")),
-        Err(error) => Err(format!("{}; {HINT}", error.message().replace("line 1 column", "column"))),
+        Ok(_) => Err(RowError::NotAnObject),
+        Err(cause) => Err(RowError::InvalidJson { cause }),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{Named, Result, Secret, choices, settings};
+use headwater_connect_data::{ConnectError, Named, Result, Secret, choices, settings};
 use headwater_connector_api::Problem;
 use headwater_http_client::header::{ACCEPT, CONTENT_TYPE, HeaderValue};
 use headwater_http_client::{Method, push_encoded};
@@ -12,11 +12,11 @@ use crate::template::{HeaderTemplates, Template, UrlTemplate, push_json};
 
 pub(super) const URL: &str = "url";
 
-fn check_pointer(text: &str) -> Result<(), String> {
+fn check_pointer(text: &str) -> Result<()> {
     if text.is_empty() || text.starts_with('/') {
         Ok(())
     } else {
-        Err("a JSON pointer begins with /".to_owned())
+        Err(ConnectError::config("a JSON pointer begins with /"))
     }
 }
 

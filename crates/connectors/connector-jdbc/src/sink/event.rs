@@ -1,6 +1,6 @@
 //! Determines the database operation for a sink record: a plain record, a tombstone or a Debezium change event.
 
-use headwater_connect_data::{ConnectError, Record, Result, Struct, Value};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Struct, Value};
 use headwater_database::TableName;
 
 use super::settings::{Flavor, Settings};
@@ -73,5 +73,6 @@ pub(super) fn table_name(record: &Record, settings: &Settings) -> Result<TableNa
         rest = after;
     }
     name.push_str(&rest.replace("${topic}", &topic));
-    TableName::parse(&settings.identifier(&name), settings.dialect()).map_err(ConnectError::data)
+    TableName::parse(&settings.identifier(&name), settings.dialect())
+        .map_err(|error| ConnectError::from_source(ErrorKind::Data, error))
 }

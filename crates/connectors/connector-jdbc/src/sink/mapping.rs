@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use headwater_change_events::list;
-use headwater_connect_data::{ConnectError, Record, Result, Schema, SchemaType, Struct, Value};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Schema, SchemaType, Struct, Value};
 use headwater_connector_api::{Context, SinkRecord};
 use headwater_database::{Cell, Column, ColumnType, Dialect, Table, TableName};
 
@@ -54,7 +54,10 @@ pub(super) fn fields(record: &Record, row: Option<&Struct>, settings: &Settings)
         return Err(ConnectError::data("The record has no field to write."));
     }
     for (index, field) in fields.iter().enumerate() {
-        settings.dialect().check_identifier(&field.name).map_err(ConnectError::data)?;
+        settings
+            .dialect()
+            .check_identifier(&field.name)
+            .map_err(|error| ConnectError::from_source(ErrorKind::Data, error))?;
         if fields[..index].iter().any(|other| settings.dialect().is_same_column(&other.name, &field.name)) {
             return Err(ConnectError::data(format!(
                 "Two fields of the record have the column name {:?}.",

@@ -141,7 +141,9 @@ impl Tables {
                 Ok(table)
             }
             (None, Err(error)) if error.kind() == ErrorKind::Outage => Err(error.into()),
-            (None, Err(error)) => Err(ConnectError::fatal(format!("{sql} failed: {error}"))),
+            (None, Err(error)) => {
+                Err(ConnectError::fatal(format!("{sql} failed: {error}")).with_source(error))
+            }
             (None, Ok(())) => {
                 Err(ConnectError::fatal(format!("The change of the table {name} is not visible after {sql}")))
             }

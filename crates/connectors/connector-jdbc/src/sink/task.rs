@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use headwater_connect_data::{ConnectError, ErrorKind, Result};
+use headwater_connect_data::{ErrorKind, Result};
 use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask, TopicInfo, async_trait};
 use headwater_database::{Connection, TableName};
 use tracing::info;
@@ -226,7 +226,7 @@ impl SinkTask for Task {
             // Make the error retriable, because the cached table definition may be stale. The restarted task reads it again, and fails if
             // the error persists.
             Err(error) if error.kind() == ErrorKind::Fatal && has_old_mappings => {
-                Err(ConnectError::retriable(error.message()))
+                Err(error.with_kind(ErrorKind::Retriable))
             }
             Err(error) => Err(error),
         }

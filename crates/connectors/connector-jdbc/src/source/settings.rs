@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{ConfigDef, FromSetting, Named, Properties, RawValue, choices, settings};
+use headwater_connect_data::{
+    ConfigDef, ConnectError, FromSetting, Named, Properties, RawValue, choices, settings,
+};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::Database;
 use jiff::tz::TimeZone;
@@ -158,11 +160,13 @@ pub(super) struct ColumnChoice {
 impl ColumnChoice {
     fn parse(otherwise: Vec<String>, mapping: &Named<Vec<String>>) -> Result<Self, Problem> {
         let entry = |entry: &str| {
-            let (pattern, columns) = entry.rsplit_once(':').ok_or("an entry must be PATTERN:COLUMN")?;
+            let (pattern, columns) = entry
+                .rsplit_once(':')
+                .ok_or_else(|| ConnectError::config("an entry must be PATTERN:COLUMN"))?;
             let columns = columns.trim_matches(['[', ']', ' ']).split('|').map(|it| it.trim().to_owned());
             Ok((full_match_regex(pattern)?, columns.collect()))
         };
-        let by_table: Result<_, String> = mapping.iter().map(String::as_str).map(entry).collect();
+        let by_table: Result<_, ConnectError> = mapping.iter().map(String::as_str).map(entry).collect();
         Ok(Self { by_table: by_table.map_err(|why| mapping.invalid(why))?, otherwise })
     }
 

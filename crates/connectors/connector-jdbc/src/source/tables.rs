@@ -3,7 +3,7 @@
 use std::fmt;
 
 use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_connector_api::Fields;
 use headwater_database::{self as database, Connection, Dialect, TableName};
 use regex::Regex;
@@ -66,7 +66,7 @@ pub(super) async fn discover(
             Some(TableName { name: row.pop()?.into_text()?, schema: row.pop()?.into_text() })
         }));
     }
-    let compile = |pattern: &str| full_match_regex(pattern).map_err(database::Error::fatal);
+    let compile = |pattern: &str| full_match_regex(pattern).map_err(database::Error::fatal_from);
     let like = if dialect == Dialect::MySql { &config.catalog_pattern } else { &config.schema_pattern };
     let schemas = like
         .as_ref()
@@ -118,6 +118,10 @@ pub(super) fn assigned(properties: &Properties, dialect: Dialect) -> Result<Vec<
         is_quoted ^= c == '"';
         c == ',' && !is_quoted
     });
-    let table = |name| TableName::parse(name, dialect).map(Subject::Table).map_err(ConnectError::config);
+    let table = |name| {
+        TableName::parse(name, dialect)
+            .map(Subject::Table)
+            .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
+    };
     list.filter(|name| !name.is_empty()).map(table).collect()
 }

@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use headwater_connect_data::{ConnectError, Result};
 use jiff::civil;
 use jiff::tz::TimeZone;
 use mongodb::bson::oid::ObjectId;
@@ -12,15 +13,44 @@ use mongodb::bson::{
 /// The maximum nesting depth of a document that MongoDB stores.
 pub const MAX_DEPTH: usize = 180;
 
-type Result<T> = std::result::Result<T, String>;
+/// The reason why a text is not valid Extended JSON.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SyntaxError {
+    #[error("more text follows the value")]
+    TrailingText,
+    #[error("invalid constructor or arguments")]
+    InvalidConstructor,
+    #[error("invalid or too large number")]
+    InvalidNumber,
+    #[error("a value is expected")]
+    ExpectedValue,
+    #[error("a name and a colon are expected")]
+    ExpectedName,
+    #[error("a string does not end")]
+    UnterminatedString,
+    #[error("invalid escape sequence")]
+    InvalidEscape,
+    #[error("a pattern does not end")]
+    UnterminatedPattern,
+    #[error("invalid pattern")]
+    InvalidPattern,
+    #[error("nested more than {MAX_DEPTH} levels deep")]
+    TooDeep,
+    #[error("invalid value of {name}")]
+    InvalidTypedValue { name: String },
+}
 
+/// Parses one value. Invalid text is a data error, here and in the functions that parse documents.
 pub fn parse(text: &str) -> Result<Bson> {
     let mut parser = Parser { rest: text, depth: 0 };
     let value = parser.value().and_then(|value| match parser.rest.trim_start() {
         "" => Ok(value),
-        _ => Err("more text follows the value".to_owned()),
+        _ => Err(SyntaxError::TrailingText),
     });
-    value.map_err(|reason| format!("Invalid JSON at byte {}: {reason}", text.len() - parser.rest.len()))
+    let position = text.len() - parser.rest.len();
+    value.map_err(|error| {
+        ConnectError::data(format!("Invalid JSON at byte {position}: {error}")).with_source(error)
+    })
 }
 
 pub fn parse_document(text: &str) -> Result<Document> {
@@ -32,7 +62,7 @@ pub fn parse_documents(text: &str) -> Result<Vec<Document>> {
     if text.trim().is_empty() {
         return Ok(Vec::new());
     }
-    let Bson::Array(items) = parse(text)? else { return Err("The JSON is not an array".to_owned()) };
+    let Bson::Array(items) = parse(text)? else { return Err(ConnectError::data("The JSON is not an array")) };
     items.into_iter().map(into_document).collect()
 }
 
@@ -52,7 +82,7 @@ fn into_document(value: Bson) -> Result<Document> {
     if let Bson::Document(document) = value {
         Ok(document)
     } else {
-        Err("The JSON is not an object".to_owned())
+        Err(ConnectError::data("The JSON is not an object"))
     }
 }
 
@@ -62,7 +92,7 @@ struct Parser<'a> {
 }
 
 impl<'a> Parser<'a> {
-    fn value(&mut self) -> Result<Bson> {
+    fn value(&mut self) -> Result<Bson, SyntaxError> {
         if self.eat('{') {
             let mut document = Document::new();
             self.items('}', |parser| {
@@ -84,15 +114,14 @@ impl<'a> Parser<'a> {
         self.literal()
     }
 
-    fn literal(&mut self) -> Result<Bson> {
+    fn literal(&mut self) -> Result<Bson, SyntaxError> {
         let word = match self.word() {
             "new" => self.word(),
             word => word,
         };
         if self.eat('(') {
             let arguments = self.values(')')?;
-            return constructor(word, &arguments)
-                .ok_or_else(|| "invalid constructor or arguments".to_owned());
+            return constructor(word, &arguments).ok_or(SyntaxError::InvalidConstructor);
         }
         let is_number = word.trim_start_matches('-').starts_with(|first: char| first.is_ascii_digit());
         let value = match word {
@@ -105,22 +134,24 @@ impl<'a> Parser<'a> {
             _ if word.contains(['.', 'e', 'E']) => word.parse().ok().map(Bson::Double),
             _ => word.parse().map(Bson::Int32).or_else(|_| word.parse().map(Bson::Int64)).ok(),
         };
-        value.ok_or_else(|| {
-            if is_number { "invalid or too large number" } else { "a value is expected" }.to_owned()
-        })
+        value.ok_or(if is_number { SyntaxError::InvalidNumber } else { SyntaxError::ExpectedValue })
     }
 
-    fn values(&mut self, end: char) -> Result<Vec<Bson>> {
+    fn values(&mut self, end: char) -> Result<Vec<Bson>, SyntaxError> {
         let mut values = Vec::new();
         self.items(end, |parser| parser.value().map(|value| values.push(value)))?;
         Ok(values)
     }
 
     /// Parses list items up to the closing character `end`. As in MongoDB's Java driver, the commas between them are optional.
-    fn items(&mut self, end: char, mut item: impl FnMut(&mut Self) -> Result<()>) -> Result<()> {
+    fn items(
+        &mut self,
+        end: char,
+        mut item: impl FnMut(&mut Self) -> Result<(), SyntaxError>,
+    ) -> Result<(), SyntaxError> {
         self.depth += 1;
         if self.depth > MAX_DEPTH {
-            return Err(format!("nested more than {MAX_DEPTH} levels deep"));
+            return Err(SyntaxError::TooDeep);
         }
         while !self.eat(end) {
             item(self)?;
@@ -130,9 +161,9 @@ impl<'a> Parser<'a> {
         Ok(())
     }
 
-    fn name(&mut self) -> Result<String> {
+    fn name(&mut self) -> Result<String, SyntaxError> {
         let name = self.string()?.or_else(|| Some(self.word().to_owned()).filter(|word| !word.is_empty()));
-        name.filter(|_| self.eat(':')).ok_or_else(|| "a name and a colon are expected".to_owned())
+        name.filter(|_| self.eat(':')).ok_or(SyntaxError::ExpectedName)
     }
 
     fn eat(&mut self, expected: char) -> bool {
@@ -149,19 +180,19 @@ impl<'a> Parser<'a> {
     }
 
     /// Reads a quoted string; `None` if the input does not continue with a quote.
-    fn string(&mut self) -> Result<Option<String>> {
+    fn string(&mut self) -> Result<Option<String>, SyntaxError> {
         let Some(quote) = ['"', '\''].into_iter().find(|quote| self.eat(*quote)) else { return Ok(None) };
         let mut text = String::new();
         loop {
             let (plain, rest) =
-                self.rest.split_at(self.rest.find([quote, '\\']).ok_or("a string does not end")?);
+                self.rest.split_at(self.rest.find([quote, '\\']).ok_or(SyntaxError::UnterminatedString)?);
             text.push_str(plain);
             if let Some(rest) = rest.strip_prefix(quote) {
                 self.rest = rest;
                 return Ok(Some(text));
             }
             self.rest = rest;
-            self.escape(&mut text).ok_or("invalid escape sequence")?;
+            self.escape(&mut text).ok_or(SyntaxError::InvalidEscape)?;
         }
     }
 
@@ -191,21 +222,21 @@ impl<'a> Parser<'a> {
     }
 
     /// Reads a regular expression literal whose opening slash has been consumed.
-    fn pattern(&mut self) -> Result<Bson> {
+    fn pattern(&mut self) -> Result<Bson, SyntaxError> {
         let mut is_escaped = false;
         let end = self.rest.bytes().position(|byte| {
             let is_end = byte == b'/' && !is_escaped;
             is_escaped = byte == b'\\' && !is_escaped;
             is_end
         });
-        let (pattern, rest) = self.rest.split_at(end.ok_or("a pattern does not end")?);
+        let (pattern, rest) = self.rest.split_at(end.ok_or(SyntaxError::UnterminatedPattern)?);
         self.rest = rest[1..].trim_start_matches(|option: char| option.is_ascii_lowercase());
-        regex(pattern, &rest[1..rest.len() - self.rest.len()]).ok_or_else(|| "invalid pattern".to_owned())
+        regex(pattern, &rest[1..rest.len() - self.rest.len()]).ok_or(SyntaxError::InvalidPattern)
     }
 }
 
 /// The value that an object such as `{"$oid": …}` represents. Any other object, a query operator too, stays a document.
-fn typed(document: Document) -> Result<Bson> {
+fn typed(document: Document) -> Result<Bson, SyntaxError> {
     if document.len() > 2 || !document.keys().next().is_some_and(|name| name.starts_with('$')) {
         return Ok(Bson::Document(document));
     }
@@ -243,7 +274,7 @@ fn typed(document: Document) -> Result<Bson> {
         [("$undefined", _)] => Some(Bson::Undefined),
         _ => return Ok(Bson::Document(document)),
     };
-    value.ok_or_else(|| format!("invalid value of {}", members[0].0))
+    value.ok_or_else(|| SyntaxError::InvalidTypedValue { name: members[0].0.to_owned() })
 }
 
 fn constructor(name: &str, arguments: &[Bson]) -> Option<Bson> {

@@ -2,10 +2,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use headwater_connect_data::ErrorKind;
 use headwater_testkit::{Random, seeds};
 use mongodb::bson::RawDocumentBuf;
 use serde_json::Value;
 
+use super::read::SyntaxError;
 use super::{MAX_DEPTH, Mode, Style, parse, parse_document};
 
 macro_rules! recorded {
@@ -75,10 +77,12 @@ fn damaged_text_is_read_or_refused() {
         }
         let text = String::from_iter(&text[..=random.below(text.len() * 2).min(text.len() - 1)]);
         assert!(
-            parse(&text).err().is_none_or(|error| error.starts_with("Invalid JSON at byte")),
+            parse(&text).err().is_none_or(|error| error.message().starts_with("Invalid JSON at byte")),
             "seed {seed}"
         );
     }
     assert!(parse(&("[".repeat(MAX_DEPTH) + &"]".repeat(MAX_DEPTH))).is_ok());
-    assert!(parse(&"{a:".repeat(100_000)).is_err_and(|error| error.contains("nested")));
+    let error = parse(&"{a:".repeat(100_000)).expect_err("too deep");
+    assert!(error.message().contains("nested"));
+    assert!(matches!((error.kind(), error.find_source()), (ErrorKind::Data, Some(SyntaxError::TooDeep))));
 }

@@ -98,11 +98,9 @@ fn update(key: Document, mut description: Document) -> Result<Vec<Write>> {
 }
 
 fn debezium_mongodb(key: &Document, event: &Document) -> Result<Write> {
-    let key = doc! { "_id": parse(text(key, "id")?).map_err(ConnectError::data)? };
+    let key = doc! { "_id": parse(text(key, "id")?)? };
     match text(event, "op")? {
-        "c" | "r" | "u" => {
-            Write::replace(key, parse_document(text(event, "after")?).map_err(ConnectError::data)?)
-        }
+        "c" | "r" | "u" => Write::replace(key, parse_document(text(event, "after")?)?),
         "d" => Write::delete(key),
         _ => Err(missing("op")),
     }

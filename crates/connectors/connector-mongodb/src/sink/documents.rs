@@ -50,7 +50,7 @@ impl Documents {
 fn document(data: &SchemaAndValue) -> Result<Option<Document>> {
     match &data.value {
         Value::Null => Ok(None),
-        Value::String(text) => parse_document(text).map(Some).map_err(ConnectError::data),
+        Value::String(text) => parse_document(text).map(Some),
         Value::Bytes(bytes) => from_bytes(bytes).map(Some),
         other => match bson(other)? {
             Bson::Document(document) => Ok(Some(document)),

@@ -1,7 +1,7 @@
 //! The post-processors (`post.processor.chain`) that modify a record's key and value documents before they are written to MongoDB.
 
 use headwater_connect_data::java::{brace_group_numbers, full_match_regex, search_regex};
-use headwater_connect_data::{Named, Result};
+use headwater_connect_data::{ConnectError, Named, Result};
 use headwater_connector_api::{Problem, SinkRecord};
 use mongodb::bson::{Bson, DateTime, Document};
 use regex::Regex;
@@ -100,21 +100,23 @@ impl Processor {
 }
 
 impl Renaming {
-    fn new(path: &str, pattern: &str, replacement: String) -> Result<Self, String> {
+    fn new(path: &str, pattern: &str, replacement: String) -> Result<Self> {
         Ok(Self { path: full_match_regex(path)?, pattern: search_regex(pattern)?, replacement })
     }
 }
 
 fn renamings(
     setting: &Named<String>,
-    parse: fn(&Document) -> Result<Renaming, String>,
+    parse: fn(&Document) -> Result<Renaming>,
 ) -> Result<Processor, Problem> {
     let renamings = parse_documents(setting).and_then(|entries| entries.iter().map(parse).collect());
     renamings.map(Processor::Rename).map_err(|reason| setting.invalid(reason).into())
 }
 
-fn member<'a>(entry: &'a Document, name: &str) -> Result<&'a str, String> {
-    entry.get_str(name).map_err(|_| format!("An entry has no {name}"))
+fn member<'a>(entry: &'a Document, name: &str) -> Result<&'a str> {
+    entry
+        .get_str(name)
+        .map_err(|error| ConnectError::config(format!("An entry has no {name}")).with_source(error))
 }
 
 /// Applies the renaming rules to a document, recursively. A renamed field moves to the end, or is dropped if its new name already exists.

@@ -36,6 +36,7 @@ pub enum Error {
 impl From<mysql_async::Error> for Error {
     fn from(error: mysql_async::Error) -> Self {
         match error {
+            // MySQL reports a duplicate server id with its general code for binary log errors, so only the message identifies it.
             mysql_async::Error::Server(it)
                 if it.code == SAME_SERVER_ID || it.message.contains("same server_uuid/server_id") =>
             {

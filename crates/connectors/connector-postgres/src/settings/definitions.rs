@@ -11,7 +11,8 @@ use headwater_change_events::time::TimeMode;
 use headwater_change_events::values::{BinaryMode, DecimalMode};
 use headwater_change_events::{Mappers, Patterns, UnavailableValue};
 use headwater_connect_data::{
-    ConfigDef, ConfigProblem, FromSetting, Named, Properties, RawValue, Secret, choices, settings,
+    ConfigDef, ConfigProblem, ConnectError, FromSetting, Named, Properties, RawValue, Result, Secret,
+    choices, settings,
 };
 use headwater_connector_api::FilePath;
 
@@ -213,10 +214,10 @@ choices! {
     }
 }
 
-fn check_slot_name(name: &str) -> Result<(), String> {
+fn check_slot_name(name: &str) -> Result<()> {
     match name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_')) {
         true if (1..=63).contains(&name.len()) => Ok(()),
-        _ => Err("A slot name has 1 to 63 lower-case letters, digits and underscores".to_owned()),
+        _ => Err(ConnectError::config("A slot name has 1 to 63 lower-case letters, digits and underscores")),
     }
 }
 

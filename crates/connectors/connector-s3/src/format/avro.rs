@@ -11,7 +11,7 @@ use flate2::write::DeflateEncoder;
 use headwater_connect_data::{Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Value};
 use headwater_registry_converters::{AvroDatumReader, AvroDatumWriter};
 
-use super::{Codec, Decoder, Encoder, Encoding, MAX_DECOMPRESSED_BYTES, damaged, unwritable};
+use super::{Codec, Decoder, Encoder, Encoding, MAX_DECOMPRESSED_BYTES, damaged, unreadable, unwritable};
 
 const MAGIC: &[u8] = b"Obj\x01";
 const SYNC_BYTES: usize = 16;
@@ -183,7 +183,7 @@ impl Reader {
             if take(&mut self.rest, SYNC_BYTES)? != self.sync {
                 return Err(damaged("a block does not end with the sync marker"));
             }
-            self.block = decompress(&self.codec_name, &block).map_err(damaged)?.into();
+            self.block = decompress(&self.codec_name, &block).map_err(unreadable)?.into();
             self.values_in_block = count;
         }
         self.values_in_block -= 1;
@@ -197,7 +197,7 @@ fn take(bytes: &mut Bytes, length: usize) -> Result<Bytes> {
 
 fn take_datum(bytes: &mut Bytes, reader: &AvroDatumReader) -> Result<SchemaAndValue> {
     let mut rest = &bytes[..];
-    let data = reader.read(&mut rest).map_err(damaged)?;
+    let data = reader.read(&mut rest).map_err(unreadable)?;
     let consumed = bytes.len() - rest.len();
     bytes.advance(consumed);
     Ok(data)

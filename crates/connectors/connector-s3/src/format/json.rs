@@ -8,7 +8,7 @@ use flate2::write::GzEncoder;
 use headwater_connect_data::json::{self, Options};
 use headwater_connect_data::{Result, Schema, SchemaAndValue, Value};
 
-use super::{Codec, Decoder, Encoder, Encoding, MAX_DECOMPRESSED_BYTES, damaged, unwritable};
+use super::{Codec, Decoder, Encoder, Encoding, MAX_DECOMPRESSED_BYTES, unreadable, unwritable};
 
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 const OPTIONS: Options = Options { replace_null_with_default: false, numeric_decimals: false };
@@ -57,7 +57,7 @@ pub(super) fn read(schema: Option<Schema>, file: Bytes) -> Decoder {
         false => Box::new(Cursor::new(file)),
     };
     Box::new(text.lines().map(move |line| {
-        let value = json::read(&line.map_err(damaged)?, schema.as_ref(), OPTIONS)?;
+        let value = json::read(&line.map_err(unreadable)?, schema.as_ref(), OPTIONS)?;
         Ok(SchemaAndValue { schema: schema.clone(), value })
     }))
 }

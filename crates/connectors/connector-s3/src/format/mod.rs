@@ -113,6 +113,10 @@ fn damaged(error: impl std::fmt::Display) -> ConnectError {
     ConnectError::data(format!("The file is damaged: {error}"))
 }
 
-fn unwritable(error: impl std::fmt::Display) -> ConnectError {
-    ConnectError::fatal(format!("Cannot encode a file: {error}"))
+fn unreadable(error: impl std::error::Error + Send + Sync + 'static) -> ConnectError {
+    damaged(&error).with_source(error)
+}
+
+fn unwritable(error: impl std::error::Error + Send + Sync + 'static) -> ConnectError {
+    ConnectError::fatal(format!("Cannot encode a file: {error}")).with_source(error)
 }

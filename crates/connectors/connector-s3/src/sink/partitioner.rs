@@ -1,7 +1,7 @@
 //! Chooses the S3 subdirectory for a record within its topic's directory: by Kafka partition, by field values or by time.
 
 use headwater_connect_data::java::{SimpleDateFormat, literal_text};
-use headwater_connect_data::{ConnectError, Named, Result, Value, choices, settings};
+use headwater_connect_data::{ConnectError, ErrorKind, Named, Result, Value, choices, settings};
 use headwater_connector_api::{Problem, SinkRecord};
 use jiff::Timestamp;
 use jiff::fmt::temporal::DateTimeParser;
@@ -46,7 +46,7 @@ settings! {
         /// The time zone of directories and of scheduled rotation.
         zone: String = string("timezone")
             .default("UTC")
-            .checked_by(|name| time_zone(name).map(drop).map_err(|_| "Not the name of a time zone".to_owned()));
+            .checked_by(check_time_zone);
         /// The locale for month and day names in path.format. Only English is supported.
         locale: String = string("locale").low();
         /// The source of the timestamp that is used for time-based partitioning and for file rotation by rotate.interval.ms.
@@ -192,23 +192,32 @@ fn field_text(record: &SinkRecord, name: &str) -> Result<String> {
     }
 }
 
+fn check_time_zone(name: &str) -> Result<()> {
+    time_zone(name)
+        .map(drop)
+        .map_err(|error| ConnectError::config("Not the name of a time zone").with_source(error))
+}
+
 /// Compiles a Joda-Time date pattern as a `SimpleDateFormat`, accepting only pattern letters that both support. `Y` is read as the
 /// calendar year, as in Joda-Time.
-fn date_format(pattern: &str, locale: &str) -> Result<SimpleDateFormat, String> {
+fn date_format(pattern: &str, locale: &str) -> Result<SimpleDateFormat> {
     let mut pieces: Vec<String> = pattern.split('\'').map(str::to_owned).collect();
     let is_english =
         locale.is_empty() || ["en", "us"].contains(&locale.to_lowercase().get(..2).unwrap_or(""));
     for unquoted in pieces.iter_mut().step_by(2) {
         let is_unknown = |letter: &char| letter.is_ascii_alphabetic() && !"YyMDdEaHhKkms".contains(*letter);
         if let Some(letter) = unquoted.chars().find(is_unknown) {
-            return Err(format!("the letter {letter} is not supported; put text in single quotes"));
+            return Err(ConnectError::config(format!(
+                "the letter {letter} is not supported; put text in single quotes"
+            )));
         }
         if !is_english && (unquoted.contains("MMM") || unquoted.contains(['E', 'a'])) {
-            return Err("names of months and days need an English locale".to_owned());
+            return Err(ConnectError::config("names of months and days need an English locale"));
         }
         *unquoted = unquoted.replace('Y', "y");
     }
-    let format = SimpleDateFormat::new(&pieces.join("'"))?;
-    key::parse(&format.format(0)).map_err(|error| error.to_string())?;
+    let format = SimpleDateFormat::new(&pieces.join("'"))
+        .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
+    key::parse(&format.format(0)).map_err(|error| error.with_kind(ErrorKind::Config))?;
     Ok(format)
 }

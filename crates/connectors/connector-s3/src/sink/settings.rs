@@ -1,6 +1,6 @@
 //! The sink's settings.
 
-use headwater_connect_data::{choices, settings};
+use headwater_connect_data::{ConnectError, Result, choices, settings};
 use headwater_connector_api::Problem;
 
 use super::partitioner::{Partitioner, PartitionerConfig};
@@ -13,9 +13,9 @@ const TAGS: &str = "s3.object.tagging.key.value.pairs";
 /// S3 allows ten tags on an object, and the sink sets three itself.
 const MAX_EXTRA_TAGS: usize = 7;
 
-fn check_delimiter(text: &str) -> Result<(), String> {
+fn check_delimiter(text: &str) -> Result<()> {
     let is_valid = !text.is_empty() && key::escape(text) == text || text == "#";
-    if is_valid { Ok(()) } else { Err("Use a character such as + or _".to_owned()) }
+    if is_valid { Ok(()) } else { Err(ConnectError::config("Use a character such as + or _")) }
 }
 
 choices! {

@@ -31,12 +31,19 @@ pub(super) struct Records {
     timestamp: i64,
 }
 
-/// Downloads the files of a sink commit, in upload order. If a file is missing or has an unexpected size, returns its object key instead.
-pub(super) async fn download(bucket: &Bucket, commit: &Commit) -> Result<Result<Vec<Bytes>, String>> {
+#[derive(Debug, thiserror::Error)]
+#[error("The object {key} is missing or was replaced")]
+pub(super) struct MissingObject {
+    pub key: String,
+}
+
+/// Downloads the files of a sink commit, in upload order. The inner error is for a file that is missing or has an unexpected size.
+pub(super) async fn download(bucket: &Bucket, commit: &Commit) -> Result<Result<Vec<Bytes>, MissingObject>> {
     let requests: Vec<_> = commit.uploads().map(|upload| bucket.get(&upload.key)).collect();
     let found: Vec<_> = stream::iter(requests).buffered(MAX_CONCURRENT_DOWNLOADS).try_collect().await?;
     let files = found.into_iter().zip(commit.uploads()).map(|(file, upload)| {
-        file.filter(|file| file.len() as u64 == upload.size).ok_or_else(|| upload.key.clone())
+        file.filter(|file| file.len() as u64 == upload.size)
+            .ok_or_else(|| MissingObject { key: upload.key.clone() })
     });
     Ok(files.collect())
 }

@@ -10,7 +10,7 @@ use headwater_connector_api::{
 };
 use tokio::time::Instant;
 
-use super::records::{self, Records};
+use super::records::{self, MissingObject, Records};
 use super::settings::{OnError, SINK_NAME, SourceConfig};
 use crate::bucket::Bucket;
 use crate::commit::CommitLog;
@@ -133,15 +133,17 @@ impl Task {
         restored: i64,
     ) -> Result<Option<OpenCommit>> {
         let Backlog { log, starts: later } = backlog;
-        let missing = |key| ConnectError::data(format!("The object {key} is missing or was replaced"));
-        let commit =
-            log.read(&self.bucket, start_offset).await?.ok_or_else(|| missing(log.key(start_offset)))?;
+        let missing = |object| ConnectError::from_source(ErrorKind::Data, object);
+        let commit = log
+            .read(&self.bucket, start_offset)
+            .await?
+            .ok_or_else(|| missing(MissingObject { key: log.key(start_offset) }))?;
         let files = match records::download(&self.bucket, &commit).await? {
             Ok(files) => files,
             // Retry later if a file of the newest commit is missing: the sink is still completing the uploads, or will do so when it
             // restarts.
             Err(_) if later.is_empty() => return Ok(None),
-            Err(key) => return Err(missing(key)),
+            Err(object) => return Err(missing(object)),
         };
         let (partition, end_offset) = (log.partition.clone(), commit.end_offset);
         let mut records = Records::new(partition.clone(), commit, files)?;
@@ -187,7 +189,8 @@ impl Task {
             OnError::Fail => {
                 return Err(ConnectError::fatal(format!(
                     "{error}. To skip its commit, set behavior.on.error=log"
-                )));
+                ))
+                .with_source(error));
             }
             OnError::Log => self.context.warn(format!("Skipped records: {error}.")),
             OnError::Ignore => {}

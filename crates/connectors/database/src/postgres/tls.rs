@@ -42,11 +42,11 @@ fn client_config(settings: &TlsSettings) -> Result<ClientConfig> {
     let verifies = settings.verifies_certificate();
     let authorities = match &settings.root_certificates {
         Some(path) => {
-            Authorities::pem(&settings.trusted_certificates(path)?).map_err(|why| unusable(path, &why))?
+            Authorities::pem(&settings.trusted_certificates(path)?).map_err(|why| unusable(path, why))?
         }
         None => {
             let read = |path: &Path| if verifies { read_limited(path) } else { Ok(Vec::new()) };
-            Authorities::load(None, &read).map_err(|why| Error::fatal(why.0))?
+            Authorities::load(None, &read).map_err(Error::fatal_from)?
         }
     };
     let terms = ClientTerms {
@@ -80,11 +80,11 @@ fn identity(settings: &TlsSettings) -> Result<Option<Identity>> {
         None if is_pem => Identity::pem(&key, &key, password),
         None => Identity::java(&key, password.unwrap_or_default(), None),
     };
-    identity.map(Some).map_err(|why| unusable(key_path, &why))
+    identity.map(Some).map_err(|why| unusable(key_path, why))
 }
 
-fn unusable(path: &Path, why: &Unusable) -> Error {
-    Error::fatal(format!("{}: {why}", path.display()))
+fn unusable(path: &Path, why: Unusable) -> Error {
+    Error::fatal_from(why).context(path.display())
 }
 
 /// Accepts any certificate, for the modes `prefer` and `require`, which encrypt without authenticating the server.

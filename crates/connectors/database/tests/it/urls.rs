@@ -1,11 +1,18 @@
 use std::path::{Path, PathBuf};
 
-use headwater_database::{Database, Dialect, Password, Result, ServerSettings, TableName, TlsMode};
+use headwater_connect_data::{ConnectError, ErrorKind};
+use headwater_database::{
+    Database, Dialect, NameError, Password, Result, ServerSettings, TableName, TlsMode,
+};
 use headwater_testkit::{Random, seeds};
 
 fn parse(url: &str) -> Result<Database> {
     let resolve = |path: &Path| {
-        if path.is_relative() { Ok(Path::new("/allowed").join(path)) } else { Err("not allowed".to_owned()) }
+        if path.is_relative() {
+            Ok(Path::new("/allowed").join(path))
+        } else {
+            Err(ConnectError::config("not allowed"))
+        }
     };
     Database::parse(url, &resolve)
 }
@@ -102,5 +109,14 @@ fn a_quoted_table_name_is_read_back() {
             );
         }
     }
-    assert!(TableName::parse(&"a".repeat(64), Dialect::Postgres).is_err());
+    assert!(matches!(TableName::parse(&"a".repeat(64), Dialect::Postgres), Err(NameError::TooLong(_))));
+}
+
+#[test]
+fn a_forbidden_file_is_a_fatal_error_that_keeps_its_cause() {
+    for url in ["jdbc:sqlite:/a.db", "postgres://db?sslkey=/a"] {
+        let error = ConnectError::from(parse(url).expect_err("the path is absolute"));
+        assert_eq!(error.kind(), ErrorKind::Fatal);
+        assert_eq!(error.find_source(), Some(&ConnectError::config("not allowed")));
+    }
 }

@@ -110,8 +110,8 @@ impl ConfigDef {
         let mut problems = Vec::new();
         for setting in &self.settings {
             let mut check = |name: &str, value: Option<&str>| {
-                if let Err(message) = setting.check(name, value) {
-                    problems.push(ConfigProblem::new(name, message));
+                if let Err(error) = setting.check(name, value) {
+                    problems.push(ConfigProblem::new(name, error.message()));
                 }
             };
             if !setting.is_pattern() {

@@ -1,5 +1,7 @@
 //! The definition of one setting, and the check of its value.
 
+use crate::{ConnectError, Result};
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SettingType {
     Boolean,
@@ -31,10 +33,10 @@ impl SettingType {
         }
     }
 
-    fn check(self, value: &str) -> Result<(), String> {
+    fn check(self, value: &str) -> Result<()> {
         let is_valid = match self {
             Self::Boolean if !value.eq_ignore_ascii_case("true") && !value.eq_ignore_ascii_case("false") => {
-                return Err("Expected value to be either true or false".to_owned());
+                return Err(ConnectError::config("Expected value to be either true or false"));
             }
             Self::Short => value.parse::<i16>().is_ok(),
             Self::Int => value.parse::<i32>().is_ok(),
@@ -42,7 +44,11 @@ impl SettingType {
             Self::Double => value.parse::<f64>().is_ok(),
             _ => true,
         };
-        if is_valid { Ok(()) } else { Err(format!("Not a number of type {}", self.name())) }
+        if is_valid {
+            Ok(())
+        } else {
+            Err(ConnectError::config(format!("Not a number of type {}", self.name())))
+        }
     }
 }
 
@@ -85,29 +91,34 @@ pub enum Validator {
     Regex,
     /// One regular expression, which may have look-around and backreferences.
     BacktrackingRegex,
-    /// A custom validation function. It receives the setting's trimmed value, and returns the reason if that value is invalid.
-    Custom(fn(&str) -> Result<(), String>),
+    /// A custom validation function. It receives the setting's trimmed value, and returns a configuration error if it is invalid.
+    Custom(fn(&str) -> Result<()>),
 }
 
 impl Validator {
-    fn check(self, setting_type: SettingType, value: &str) -> Result<(), String> {
+    fn check(self, setting_type: SettingType, value: &str) -> Result<()> {
         let items = if setting_type == SettingType::List { split_list(value) } else { vec![value] };
         let number = value.parse::<f64>().unwrap_or_default();
         match self {
             Self::AtLeast(min) | Self::Between(min, _) if number < min as f64 => {
-                Err(format!("Value must be at least {min}"))
+                Err(ConnectError::config(format!("Value must be at least {min}")))
             }
-            Self::Between(_, max) if number > max as f64 => Err(format!("Value must be no more than {max}")),
+            Self::Between(_, max) if number > max as f64 => {
+                Err(ConnectError::config(format!("Value must be no more than {max}")))
+            }
             Self::OneOf(valid) if !items.iter().all(|item| valid.contains(item)) => {
-                Err(format!("String must be one of: {}", valid.join(", ")))
+                Err(ConnectError::config(format!("String must be one of: {}", valid.join(", "))))
             }
             Self::OneOfIgnoreCase(valid)
                 if !items.iter().all(|item| valid.iter().any(|valid| valid.eq_ignore_ascii_case(item))) =>
             {
-                Err(format!("String must be one of (case insensitive): {}", valid.join(", ")))
+                Err(ConnectError::config(format!(
+                    "String must be one of (case insensitive): {}",
+                    valid.join(", ")
+                )))
             }
-            Self::NonEmpty if items.is_empty() => Err("Empty list".to_owned()),
-            Self::NonEmpty if value.is_empty() => Err("String must be non-empty".to_owned()),
+            Self::NonEmpty if items.is_empty() => Err(ConnectError::config("Empty list")),
+            Self::NonEmpty if value.is_empty() => Err(ConnectError::config("String must be non-empty")),
             Self::Regex => items.iter().try_for_each(|item| crate::java::full_match_regex(item).map(drop)),
             Self::BacktrackingRegex => crate::java::backtracking_full_match_regex(value).map(drop),
             Self::Custom(check) => check(value),
@@ -203,7 +214,7 @@ impl Setting {
         self.validator(Validator::NonEmpty)
     }
 
-    pub fn checked_by(self, check: fn(&str) -> Result<(), String>) -> Self {
+    pub fn checked_by(self, check: fn(&str) -> Result<()>) -> Self {
         self.validator(Validator::Custom(check))
     }
 
@@ -266,10 +277,10 @@ impl Setting {
     }
 
     /// Checks the value given for `name`, with Kafka's messages.
-    pub fn check(&self, name: &str, value: Option<&str>) -> Result<(), String> {
+    pub fn check(&self, name: &str, value: Option<&str>) -> Result<()> {
         let Some(value) = value.map(str::trim) else {
             let missing = format!("Missing required configuration \"{name}\" which has no default value.");
-            return if self.required { Err(missing) } else { Ok(()) };
+            return if self.required { Err(ConnectError::config(missing)) } else { Ok(()) };
         };
         match &self.support {
             Support::Ignored => return Ok(()),
@@ -277,7 +288,11 @@ impl Setting {
                 let is_default =
                     self.default.as_deref().is_some_and(|default| default.eq_ignore_ascii_case(value));
                 let refusal = format!("The setting {name} is not supported: {reason}");
-                return if value.is_empty() || is_default { Ok(()) } else { Err(refusal) };
+                return if value.is_empty() || is_default {
+                    Ok(())
+                } else {
+                    Err(ConnectError::config(refusal))
+                };
             }
             Support::Obeyed => {}
         }
@@ -286,6 +301,6 @@ impl Setting {
             .and_then(|()| {
                 self.validator.map_or(Ok(()), |validator| validator.check(self.setting_type, value))
             })
-            .map_err(|reason| format!("Invalid value {shown} for configuration {name}: {reason}"))
+            .map_err(|error| error.context(format_args!("Invalid value {shown} for configuration {name}")))
     }
 }

@@ -10,6 +10,7 @@ use regex::Regex;
 use super::setting::split_list;
 use super::{ConfigProblem, Validator};
 use crate::java::SimpleDateFormat;
+use crate::{ConnectError, ErrorKind};
 
 /// The text of one setting.
 #[derive(Clone, Copy)]
@@ -190,7 +191,7 @@ impl<T: FromSetting> FromSetting for Named<T> {
     }
 }
 
-/// Implements [`FromSetting`] with a `fn(&str) -> Result<Type, String>`, which also validates the setting.
+/// Implements [`FromSetting`] with a `fn(&str) -> Result<Type, ConnectError>`, which also validates the setting.
 #[macro_export]
 macro_rules! parsed_by {
     ($type:ty, $parse:path) => {
@@ -205,7 +206,11 @@ macro_rules! parsed_by {
     };
 }
 
-parsed_by!(SimpleDateFormat, SimpleDateFormat::new);
+parsed_by!(SimpleDateFormat, parse_date_format);
+
+fn parse_date_format(pattern: &str) -> Result<SimpleDateFormat, ConnectError> {
+    SimpleDateFormat::new(pattern).map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
+}
 
 /// Declares an enum whose variants are the values of a setting, in any case.
 ///

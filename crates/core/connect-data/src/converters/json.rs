@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::json::{self, DecimalFormat, Members, Options};
 use crate::{
-    ConfigDef, ConnectError, Converter, Properties, Result, Schema, SchemaAndValue, SchemaCache, Written,
-    settings,
+    ConfigDef, ConnectError, Converter, ErrorKind, Properties, Result, Schema, SchemaAndValue, SchemaCache,
+    Written, settings,
 };
 
 /// The size limit of the cache of parsed schemas, in bytes. The cache is cleared when it is full.
@@ -44,7 +44,7 @@ impl JsonConfig {
         };
         let fixed_schema = json::read_schema(self.fixed_schema.as_deref().unwrap_or("null"), options)
             .map_err(|error| {
-                ConnectError::config(format!("Invalid value for configuration schema.content: {error}"))
+                error.with_kind(ErrorKind::Config).context("Invalid value for configuration schema.content")
             })?;
         Ok(Box::new(JsonConverter {
             options,
@@ -141,8 +141,8 @@ impl Converter for JsonConverter {
         if let Some(data) = self.read_with_last_schema(bytes) {
             return Ok(data);
         }
-        let text =
-            str::from_utf8(bytes).map_err(|error| ConnectError::data(format!("Invalid JSON: {error}")))?;
+        let text = str::from_utf8(bytes)
+            .map_err(|error| ConnectError::data(format!("Invalid JSON: {error}")).with_source(error))?;
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         match (self.has_schemas, &self.fixed_schema) {
             (false, _) if text.trim().is_empty() => Ok(SchemaAndValue::NULL),

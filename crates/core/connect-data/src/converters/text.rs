@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use crate::java::{literal_text, parse_literal};
 use crate::{
-    ConfigDef, Converter, Properties, Result, Schema, SchemaAndValue, SchemaType, Value, Written, parsed_by,
-    settings,
+    ConfigDef, ConnectError, Converter, Properties, Result, Schema, SchemaAndValue, SchemaType, Value,
+    Written, parsed_by, settings,
 };
 
 settings! {
@@ -41,7 +41,7 @@ enum Charset {
 parsed_by!(Charset, Charset::named);
 
 impl Charset {
-    fn named(name: &str) -> Result<Self, String> {
+    fn named(name: &str) -> Result<Self> {
         match name.to_ascii_uppercase().replace(['-', '_'], "").as_str() {
             "UTF8" => Ok(Self::Utf8),
             "USASCII" | "ASCII" => Ok(Self::SingleByte { last: 0x7f }),
@@ -49,10 +49,9 @@ impl Charset {
             "UTF16" => Ok(Self::Utf16),
             "UTF16BE" => Ok(Self::Utf16Be),
             "UTF16LE" => Ok(Self::Utf16Le),
-            _ => Err(
-                "The supported character sets are UTF-8, US-ASCII, ISO-8859-1, UTF-16, UTF-16BE and UTF-16LE"
-                    .to_owned(),
-            ),
+            _ => Err(ConnectError::config(
+                "The supported character sets are UTF-8, US-ASCII, ISO-8859-1, UTF-16, UTF-16BE and UTF-16LE",
+            )),
         }
     }
 

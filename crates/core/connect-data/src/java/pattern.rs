@@ -1,7 +1,9 @@
 //! Regular expressions and their replacement strings.
 
 use headwater_java::regex::{Ascii, translate};
-use headwater_java_regex::{LimitError, Regex};
+use headwater_java_regex::{LimitError, Regex, SyntaxError};
+
+use crate::{ConnectError, ErrorKind, Result};
 
 /// The size limit of a compiled regular expression, equal to the `regex` crate's default.
 const MAX_PROGRAM_BYTES: usize = 10 << 20;
@@ -14,27 +16,29 @@ fn translated(pattern: &str) -> String {
     if unicode == ascii || regex::Regex::new(&unicode).is_ok() { unicode } else { ascii }
 }
 
-fn compile(pattern: &str) -> Result<Regex, String> {
-    headwater_java_regex::compile(pattern, MAX_PROGRAM_BYTES)
-        .map_err(|reason| format!("Invalid regex: {reason}"))
+fn compile(pattern: &str) -> Result<Regex> {
+    headwater_java_regex::compile(pattern, MAX_PROGRAM_BYTES).map_err(invalid_regex)
+}
+
+fn invalid_regex(error: SyntaxError) -> ConnectError {
+    ConnectError::from_source(ErrorKind::Config, error).context("Invalid regex")
 }
 
 /// Compiles a Java regular expression so that it must match the whole input, as with `Matcher.matches`. An invalid pattern gives a
-/// one-line error message.
+/// configuration error with a one-line message.
 ///
 /// Patterns with look-around or backreferences are rejected at compile time, so that matching never returns an error.
-pub fn full_match_regex(pattern: &str) -> Result<regex::Regex, String> {
+pub fn full_match_regex(pattern: &str) -> Result<regex::Regex> {
     anchored(pattern, compile_linear)
 }
 
 /// Compiles a pattern that may match anywhere in a text, as with Java's `Matcher.find`. It has the limits of [`full_match_regex`].
-pub fn search_regex(pattern: &str) -> Result<regex::Regex, String> {
+pub fn search_regex(pattern: &str) -> Result<regex::Regex> {
     compile_linear(&translated(pattern))
 }
 
-fn compile_linear(pattern: &str) -> Result<regex::Regex, String> {
-    regex::Regex::new(pattern)
-        .map_err(|error| format!("Invalid regex: {}", headwater_java_regex::reason(&error)))
+fn compile_linear(pattern: &str) -> Result<regex::Regex> {
+    headwater_java_regex::compile_linear(pattern, MAX_PROGRAM_BYTES).map_err(invalid_regex)
 }
 
 /// Writes each `$1` of a replacement string as `${1}`. Java reads `$1_x` as group 1 and text, the `regex` crate as a group named `1_x`.
@@ -44,11 +48,11 @@ pub fn brace_group_numbers(replacement: &str) -> String {
 }
 
 /// Compiles a Java pattern that must match the whole input. Unlike [`full_match_regex`], it supports lookaround and backreferences.
-pub(crate) fn backtracking_full_match_regex(pattern: &str) -> Result<Regex, String> {
+pub(crate) fn backtracking_full_match_regex(pattern: &str) -> Result<Regex> {
     anchored(pattern, compile)
 }
 
-fn anchored<T>(pattern: &str, compile: fn(&str) -> Result<T, String>) -> Result<T, String> {
+fn anchored<T>(pattern: &str, compile: fn(&str) -> Result<T>) -> Result<T> {
     let pattern = translated(pattern);
     // Compile the pattern alone first, because the added group would balance a pattern such as `a)(b`.
     compile(&pattern)?;
@@ -64,7 +68,7 @@ pub(crate) struct Replacement {
 }
 
 impl Replacement {
-    pub fn new(pattern: &str, replacement: &str) -> Result<Self, String> {
+    pub fn new(pattern: &str, replacement: &str) -> Result<Self> {
         let first = compile(&translated(pattern))?;
         Ok(Self {
             whole: backtracking_full_match_regex(pattern)?,
@@ -87,21 +91,24 @@ impl Replacement {
 }
 
 /// Translates Java's `$1`, `${name}` and backslash escapes, and checks that the groups exist.
-fn template(regex: &Regex, replacement: &str) -> Result<String, String> {
+fn template(regex: &Regex, replacement: &str) -> Result<String> {
     let mut template = String::new();
     let mut characters = replacement.chars().peekable();
     while let Some(character) = characters.next() {
         match character {
-            '\\' => match characters.next().ok_or("The replacement ends with a backslash")? {
+            '\\' => match characters
+                .next()
+                .ok_or_else(|| ConnectError::config("The replacement ends with a backslash"))?
+            {
                 '$' => template.push_str("$$"),
                 escaped => template.push(escaped),
             },
             '$' if characters.next_if_eq(&'{').is_some() => {
                 let name: String = characters.by_ref().take_while(|character| *character != '}').collect();
                 if !regex.has_group(&name) {
-                    return Err(format!(
+                    return Err(ConnectError::config(format!(
                         "The replacement uses the group {name}, which the regex does not have"
-                    ));
+                    )));
                 }
                 template.push_str(&format!("${{{name}}}"));
             }
@@ -115,7 +122,9 @@ fn template(regex: &Regex, replacement: &str) -> Result<String, String> {
                     group = Some(longer);
                     characters.next();
                 }
-                let group = group.ok_or("A $ in the replacement is not followed by a group of the regex")?;
+                let group = group.ok_or_else(|| {
+                    ConnectError::config("A $ in the replacement is not followed by a group of the regex")
+                })?;
                 template.push_str(&format!("${{{group}}}"));
             }
             other => template.push(other),
@@ -141,6 +150,21 @@ mod tests {
     fn a_search_pattern_and_its_replacement_have_the_syntax_of_java() {
         let regex = search_regex(r"\Q.\E\<(\d)").expect("the pattern is valid");
         assert_eq!(regex.replace_all("a.<1 ab<2", brace_group_numbers("$1_x")), "a1_x ab<2");
+    }
+
+    #[test]
+    fn invalid_patterns_and_replacements_are_configuration_errors() {
+        for error in
+            [full_match_regex("a)(b").err(), search_regex("(").err(), Replacement::new("(", "").err()]
+        {
+            let error = error.expect("the pattern is invalid");
+            let cause = error.find_source::<SyntaxError>().expect("the cause is kept");
+            assert_eq!(error, ConnectError::config(format!("Invalid regex: {cause}")));
+        }
+        for replacement in ["$1", "${name}", r"\"] {
+            let kind = Replacement::new("a", replacement).err().map(|error| error.kind());
+            assert_eq!(kind, Some(ErrorKind::Config), "{replacement}");
+        }
     }
 
     #[test]

@@ -24,7 +24,7 @@ pub fn read(text: &str, schema: Option<&Schema>, options: Options) -> Result<Val
 
 fn invalid(error: serde_json::Error) -> ConnectError {
     let problem = if error.is_data() { "The JSON does not fit its schema" } else { "Invalid JSON" };
-    ConnectError::data(format!("{problem}: {error}"))
+    ConnectError::data(format!("{problem}: {error}")).with_source(error)
 }
 
 /// The members of an object in their order, with their values still as text.

@@ -24,22 +24,23 @@ enum Spec {
 }
 
 impl Spec {
-    fn parse(text: &str) -> Result<Self, String> {
+    fn parse(text: &str) -> Result<Self> {
         let target = |name: &str| {
             let mut types = SchemaType::PRIMITIVES.into_iter().filter(|target| *target != SchemaType::Bytes);
             types.find(|target| target.name().eq_ignore_ascii_case(name.trim())).ok_or_else(|| {
-                format!("Cannot cast to \"{}\"; the types are int8, int16, int32, int64, float32, float64, boolean and string", name.trim())
+                ConnectError::config(format!("Cannot cast to \"{}\"; the types are int8, int16, int32, int64, float32, float64, boolean and string", name.trim()))
             })
         };
         if !text.contains([':', ',']) {
             return target(text).map(Self::Whole);
         }
         let casts = text.split(',').map(|cast| {
-            let (field, name) =
-                cast.split_once(':').ok_or("A cast of the entire value must be the only cast")?;
+            let (field, name) = cast
+                .split_once(':')
+                .ok_or_else(|| ConnectError::config("A cast of the entire value must be the only cast"))?;
             Ok((field.trim().into(), target(name)?))
         });
-        casts.collect::<Result<_, String>>().map(Self::Fields)
+        casts.collect::<Result<_>>().map(Self::Fields)
     }
 
     fn target(&self, field: &str) -> Option<SchemaType> {

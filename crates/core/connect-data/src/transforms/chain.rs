@@ -150,11 +150,11 @@ type PredicatePlugin = &'static Plugin<dyn Predicate>;
 parsed_by!(TransformPlugin, transform_plugin);
 parsed_by!(PredicatePlugin, predicate_plugin);
 
-fn transform_plugin(name: &str) -> Result<TransformPlugin, String> {
+fn transform_plugin(name: &str) -> Result<TransformPlugin> {
     known(super::ALL, super::find(name), name)
 }
 
-fn predicate_plugin(name: &str) -> Result<PredicatePlugin, String> {
+fn predicate_plugin(name: &str) -> Result<PredicatePlugin> {
     known(predicates::ALL, predicates::find(name), name)
 }
 
@@ -166,12 +166,12 @@ fn known<'a, T: ?Sized>(
     all: &[Plugin<T>],
     found: Option<&'a Plugin<T>>,
     name: &str,
-) -> Result<&'a Plugin<T>, String> {
+) -> Result<&'a Plugin<T>> {
     match found {
         Some(plugin) => Ok(plugin),
-        None if all.iter().any(|plugin| plugin.class.ends_with(&format!("{name}$Key"))) => {
-            Err(format!("This class is abstract. Did you mean {name}$Key or {name}$Value?"))
-        }
-        None => Err(format!("Class {name} could not be found.")),
+        None if all.iter().any(|plugin| plugin.class.ends_with(&format!("{name}$Key"))) => Err(
+            ConnectError::config(format!("This class is abstract. Did you mean {name}$Key or {name}$Value?")),
+        ),
+        None => Err(ConnectError::config(format!("Class {name} could not be found."))),
     }
 }

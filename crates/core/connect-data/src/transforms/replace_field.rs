@@ -5,7 +5,10 @@ use std::sync::Arc;
 
 use super::fields::{Defaults, Projection, require_map, require_struct};
 use super::{Configurable, PartTransform};
-use crate::{ConfigDef, Properties, Record, Result, SchemaAndValue, SchemaCache, Value, parsed_by, settings};
+use crate::{
+    ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, SchemaCache, Value, parsed_by,
+    settings,
+};
 
 const PURPOSE: &str = "field replacement";
 
@@ -35,10 +38,10 @@ struct Renames(BTreeMap<String, Arc<str>>);
 
 parsed_by!(Renames, parse_renames);
 
-fn parse_renames(text: &str) -> Result<Renames, String> {
+fn parse_renames(text: &str) -> Result<Renames> {
     let rename = |pair: &str| match pair.trim().split(':').collect::<Vec<_>>()[..] {
         [old, new] if !new.is_empty() => Ok((old.to_owned(), new.into())),
-        _ => Err(format!("Invalid rename mapping: {pair}")),
+        _ => Err(ConnectError::config(format!("Invalid rename mapping: {pair}"))),
     };
     text.split(',').filter(|_| !text.is_empty()).map(rename).collect::<Result<_, _>>().map(Renames)
 }

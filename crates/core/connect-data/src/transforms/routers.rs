@@ -17,10 +17,7 @@ impl RegexRouter {
     const MAX_ROUTES: usize = 4096;
 
     pub fn with(regex: &str, replacement: &str) -> Result<Self> {
-        Ok(Self {
-            replacement: Replacement::new(regex, replacement).map_err(ConnectError::config)?,
-            routes: BTreeMap::new(),
-        })
+        Ok(Self { replacement: Replacement::new(regex, replacement)?, routes: BTreeMap::new() })
     }
 
     pub fn route(&mut self, topic: &Arc<str>) -> Result<Arc<str>> {

@@ -1,7 +1,7 @@
 //! Tests of setting definitions, and of building a transform chain from a connector's settings.
 
 use headwater_connect_data::transforms::TransformChain;
-use headwater_connect_data::{ConfigDef, ConfigProblem, Setting, Validator, converters};
+use headwater_connect_data::{ConfigDef, ConfigProblem, ConnectError, Setting, Validator, converters};
 
 use crate::recorded::{record, settings};
 
@@ -10,7 +10,10 @@ fn definition() -> ConfigDef {
         .define(Setting::string("host").required())
         .define(Setting::int("port").default(5432).validator(Validator::Between(1, 65535)))
         .define(Setting::string("mode").default("initial").one_of(&["initial", "never"]))
-        .define(Setting::password("password").validator(Validator::Custom(|_| Err("too short".to_owned()))))
+        .define(
+            Setting::password("password")
+                .validator(Validator::Custom(|_| Err(ConnectError::config("too short")))),
+        )
         .define(Setting::boolean("column.keep").default(false))
         .ignore(&["pool.*"])
         .refuse(&["column.*", "mask.*.with.*.chars"], "columns are not changed")
@@ -93,7 +96,7 @@ fn transforms_and_predicates_have_look_around_and_backreferences() {
 #[test]
 fn other_settings_refuse_look_around() {
     let error = headwater_connect_data::java::full_match_regex("(?!x)").unwrap_err();
-    assert!(error.contains("look-around"), "{error}");
+    assert!(error.to_string().contains("look-around"), "{error}");
 }
 
 #[test]

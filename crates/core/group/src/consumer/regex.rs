@@ -76,7 +76,7 @@ impl RegexJob {
         let version = image.provenance.offset.0;
         let resolve = |regex: Arc<str>| {
             // A stored regular expression that does not compile was written by another broker version. Treat it as matching no topic.
-            let pattern = Pattern::compile(&regex).ok();
+            let pattern = Pattern::new(&regex).ok();
             let names = image.topics.iter().map(|topic| &*topic.name);
             let matching = names
                 .filter(|name| pattern.as_ref().is_some_and(|pattern| pattern.matches(name)))
@@ -106,8 +106,8 @@ impl DecisionBuilder<'_> {
             }
             match new.regex() {
                 Some(regex) if group.subscriptions.members_of(regex) == 0 => {
-                    if let Err(message) = Pattern::compile(regex) {
-                        return refuse(ErrorCode::InvalidRegularExpression, message);
+                    if let Err(error) = Pattern::new(regex) {
+                        return refuse(ErrorCode::InvalidRegularExpression, error.message(regex));
                     }
                     is_new = true;
                 }

@@ -72,14 +72,6 @@ impl Pattern {
         build(text).map(Self)
     }
 
-    /// Compiles a regular expression like [`Pattern::new`], but returns an error as the message for the client.
-    ///
-    /// # Errors
-    /// The [`SyntaxError::message`] for the client.
-    pub fn compile(text: &str) -> Result<Self, String> {
-        Self::new(text).map_err(|error| error.message(text))
-    }
-
     /// Whether the whole topic name matches.
     #[must_use]
     pub fn matches(&self, topic: &str) -> bool {

@@ -49,21 +49,36 @@ pub struct HeartbeatOutcome {
     pub initialization: Option<Initialization>,
 }
 
+/// Why a ShareGroupHeartbeat request is invalid, with Kafka's message for INVALID_REQUEST.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum InvalidHeartbeat {
+    #[error("MemberId can't be empty.")]
+    EmptyMemberId,
+    #[error("GroupId can't be empty.")]
+    EmptyGroupId,
+    #[error("RackId can't be empty.")]
+    EmptyRackId,
+    #[error("SubscribedTopicNames must be set in first request.")]
+    NoSubscription,
+    #[error("MemberEpoch is invalid.")]
+    MemberEpoch,
+}
+
 /// Checks a request before it goes to its coordinator.
 ///
 /// # Errors
-/// Kafka's message for INVALID_REQUEST.
-pub fn check_heartbeat(request: &ShareGroupHeartbeatRequest) -> Result<(), &'static str> {
+/// The first invalid field.
+pub fn check_heartbeat(request: &ShareGroupHeartbeatRequest) -> Result<(), InvalidHeartbeat> {
     if is_blank(&request.member_id) {
-        Err("MemberId can't be empty.")
+        Err(InvalidHeartbeat::EmptyMemberId)
     } else if is_blank(&request.group_id) {
-        Err("GroupId can't be empty.")
+        Err(InvalidHeartbeat::EmptyGroupId)
     } else if request.rack_id.as_deref().is_some_and(is_blank) {
-        Err("RackId can't be empty.")
+        Err(InvalidHeartbeat::EmptyRackId)
     } else if request.member_epoch == 0 && request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty) {
-        Err("SubscribedTopicNames must be set in first request.")
+        Err(InvalidHeartbeat::NoSubscription)
     } else if request.member_epoch < LEAVE_EPOCH {
-        Err("MemberEpoch is invalid.")
+        Err(InvalidHeartbeat::MemberEpoch)
     } else {
         Ok(())
     }

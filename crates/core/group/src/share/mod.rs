@@ -28,7 +28,7 @@ use crate::state::share::group::ShareGroup;
 use crate::state::{Group, Shard};
 pub use describe::DescribeShareGroup;
 pub(crate) use heartbeat::deadline_passed;
-pub use heartbeat::{HeartbeatOutcome, ShareGroupHeartbeat, check_heartbeat};
+pub use heartbeat::{HeartbeatOutcome, InvalidHeartbeat, ShareGroupHeartbeat, check_heartbeat};
 pub use state::{
     BeginStateDeletion, BeginStateReset, Initialization, InitializedPartitions, StateDeleted,
     StateInitialized,

@@ -82,9 +82,10 @@ const PARTS: [&str; 66] = [
 ];
 
 fn ours(text: &str) -> String {
-    match Pattern::compile(text) {
+    match Pattern::new(text) {
         Ok(pattern) => NAMES.iter().map(|name| if pattern.matches(name) { '1' } else { '0' }).collect(),
-        Err(message) => {
+        Err(error) => {
+            let message = error.message(text);
             let start = format!("SubscribedTopicRegex `{text}` is not a valid regular expression: ");
             message.strip_prefix(&start).and_then(|rest| rest.strip_suffix('.')).expect("the form").to_owned()
         }
@@ -109,7 +110,7 @@ fn an_expression_that_costs_too_much_is_refused() {
         assert_eq!(ours(text), "expression too large", "{text}");
     }
     let long = format!("({})+", "ab.*".repeat(100));
-    assert!(Pattern::compile(&long).is_ok_and(|pattern| !pattern.matches(&"ab".repeat(99))));
+    assert!(Pattern::new(&long).is_ok_and(|pattern| !pattern.matches(&"ab".repeat(99))));
 }
 
 #[test]

@@ -41,7 +41,7 @@ pub use inspect::Inspection;
 pub use open::{OpenContext, RecoveryReport};
 pub use read::{Found, LogSlice, ReadPlan};
 pub use removal::Removal;
-pub use repair::{Repair, Repaired};
+pub use repair::{Repair, RepairError, Repaired};
 pub use retention::{DeletableSegment, Reason};
 pub use sync::SyncPlan;
 pub use tiered::LogPrefix;

@@ -49,7 +49,24 @@ pub enum Repaired {
     /// The start of the damaged range was repaired; the rest must still be fetched.
     Partly,
     /// The damaged range was not repaired, for the given reason.
-    Not(String),
+    Not(RepairError),
+}
+
+/// Why a damaged range was not repaired. I/O errors are reported as [`LogError`].
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RepairError {
+    #[error(transparent)]
+    Batch(#[from] BatchError),
+    #[error("the fetched batch at offset {0} does not fit into the range")]
+    OutOfRange(Offset),
+    #[error("no batch was fetched")]
+    NoBatch,
+    #[error("the segment must be closed and checkpointed first")]
+    NotCheckpointed,
+    #[error("another range must be repaired first: {0}")]
+    OtherDamage(Box<Damage>),
+    #[error("the marker of an earlier transaction may be in the range")]
+    MayContainMarker,
 }
 
 /// Batches fetched from another replica to replace a damaged range of the log.
@@ -61,18 +78,18 @@ struct Patch<'a> {
 }
 
 impl<'a> Patch<'a> {
-    fn select(fetched: &'a [u8], offsets: &Range<Offset>) -> Result<Patch<'a>, String> {
+    fn select(fetched: &'a [u8], offsets: &Range<Offset>) -> Result<Patch<'a>, RepairError> {
         let (mut len, mut expected, mut is_complete) = (0, offsets.start, false);
         for batch in batches(fetched) {
             let batch = match batch {
                 Err(BatchError::Truncated { .. }) => break,
-                batch => batch.map_err(|error| error.to_string())?,
+                batch => batch?,
             };
-            batch.verify_crc().map_err(|error| error.to_string())?;
+            batch.verify_crc()?;
             let (base, next) = (batch.header().base_offset, batch.next_offset());
             if base < offsets.end {
                 if base < expected || next <= base || next > offsets.end {
-                    return Err(format!("the fetched batch at offset {base} does not fit into the range"));
+                    return Err(RepairError::OutOfRange(base));
                 }
                 (len, expected) = (len + batch.bytes().len(), next);
             }
@@ -82,7 +99,7 @@ impl<'a> Patch<'a> {
             }
         }
         if len == 0 && !is_complete {
-            return Err("no batch was fetched".to_owned());
+            return Err(RepairError::NoBatch);
         }
         Ok(Patch { bytes: &fetched[..len], continues_at: (!is_complete).then_some(expected) })
     }
@@ -166,7 +183,7 @@ impl Repair {
         } else if let Some(end_offset) = self.replaceable_to {
             self.replace(&patch, end_offset, with_log)?;
         } else {
-            return Ok(Repaired::Not("the segment must be closed and checkpointed first".to_owned()));
+            return Ok(Repaired::Not(RepairError::NotCheckpointed));
         }
         Ok(if patch.continues_at.is_some() { Repaired::Partly } else { Repaired::Completely })
     }
@@ -191,7 +208,7 @@ impl Repair {
                 });
         });
         if let Err(LogError::Damaged(other)) = completed {
-            return Ok(Repaired::Not(format!("another range must be repaired first: {other}")));
+            return Ok(Repaired::Not(RepairError::OtherDamage(other)));
         }
         completed?;
         segment.seal()?;

@@ -6,8 +6,8 @@ use std::ops::Range;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::disk::read_whole;
 use headwater_log::{
-    Damage, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, ReadMode, Repaired, SyncKind,
-    Verification,
+    Damage, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, ReadMode, RepairError, Repaired,
+    SyncKind, Verification,
 };
 use headwater_records::{HEADER_SIZE, batches, patch};
 
@@ -177,8 +177,8 @@ fn d12_a_range_of_several_batches_is_repaired_in_parts() {
     assert_eq!(scrub(&mut log), [(6, 18), (24, 27)]);
     let mut bad = all[2].clone();
     bad[80] ^= 1;
-    assert!(matches!(repair(&mut log, 6, &[bad]), Repaired::Not(_)));
-    assert!(matches!(repair(&mut log, 6, &[]), Repaired::Not(_)));
+    assert!(matches!(repair(&mut log, 6, &[bad]), Repaired::Not(RepairError::Batch(_))));
+    assert_eq!(repair(&mut log, 6, &[]), Repaired::Not(RepairError::NoBatch));
     assert_eq!(repair(&mut log, 6, &all[2..4]), Repaired::Partly);
     assert_eq!(consume(&mut log, 500, ReadMode::MayWait).1, [12..18, 24..27]);
     assert_eq!(repair(&mut log, 12, &all[4..]), Repaired::Completely);

@@ -6,39 +6,36 @@ use headwater_base::config::oauth::{SignedClaims, UnsecuredClaims};
 use headwater_login::jwt::{Claims, Jwt};
 
 use super::InvalidToken;
-use crate::{Authenticated, quoted};
+use crate::Authenticated;
 
 type Result<T> = std::result::Result<T, InvalidToken>;
-
-const UNREADABLE: &str = "its claims cannot be read";
 
 /// Validates the claims of a token whose signature is already verified, and returns its user.
 ///
 /// # Errors
 /// The reason why the token is rejected.
 pub fn check_signed(token: &Jwt<'_>, rules: &SignedClaims, wall_clock_ms: i64) -> Result<Authenticated> {
-    let claims = token.claims().ok_or(UNREADABLE)?;
+    let claims = token.claims().ok_or(InvalidToken::UnreadableClaims)?;
     let user = subject(&claims, &rules.subject_claim)?.trim();
     let expires_ms = expiry(&claims, user, wall_clock_ms, rules.clock_skew_ms)?;
-    let issued_ms = claims.time_ms("iat")?.ok_or("it has no claim iat")?;
+    let issued_ms = claims.time_ms("iat")?.ok_or_else(|| missing_claim("iat"))?;
     let begins_ms = claims.time_ms("nbf")?.unwrap_or(0);
     if begins_ms > wall_clock_ms.saturating_add(rules.clock_skew_ms) {
-        return Err("it is not valid yet".into());
+        return Err(InvalidToken::NotYetValid);
     }
     if issued_ms < 0 || issued_ms.max(begins_ms) > expires_ms {
-        return Err("its times contradict each other".into());
+        return Err(InvalidToken::InconsistentTimes);
     }
     let issuer = claims.text("iss")?;
     if rules.issuer.is_some() && issuer != rules.issuer.as_deref() {
-        let issuer = quoted(issuer.unwrap_or_default());
-        return Err(format!("its issuer {issuer} is not sasl.oauthbearer.expected.issuer").into());
+        return Err(InvalidToken::WrongIssuer { issuer: issuer.unwrap_or_default().to_owned() });
     }
     check_audience(claims.texts("aud")?, &rules.audiences)?;
     // A scope claim of the wrong type counts as absent.
     let scope = claims.texts(&rules.scope_claim).unwrap_or_default().unwrap_or_default();
     let distinct: BTreeSet<&str> = scope.iter().map(|item| item.trim()).collect();
     if distinct.contains("") || distinct.len() < scope.len() {
-        return Err("its scope has something empty, or something twice".into());
+        return Err(InvalidToken::MalformedScope);
     }
     Ok(holder(user, expires_ms))
 }
@@ -52,8 +49,7 @@ fn check_audience(named: Option<Vec<&str>>, expected: &[String]) -> Result<()> {
     if expected.iter().any(|audience| named.contains(&audience.as_str())) {
         return Ok(());
     }
-    Err(format!("its audience {} is not in sasl.oauthbearer.expected.audience", quoted(&named.join(",")))
-        .into())
+    Err(InvalidToken::WrongAudience { audience: named.join(",") })
 }
 
 /// Validates the claims of an unsigned token, and returns the user that it names.
@@ -66,37 +62,41 @@ pub fn check_unsecured(
     wall_clock_ms: i64,
 ) -> Result<Authenticated> {
     if token.algorithm() != "none" || !token.signature.is_empty() {
-        return Err("it is signed, and this listener has no keys".into());
+        return Err(InvalidToken::UnexpectedSignature);
     }
-    let claims = token.claims().ok_or(UNREADABLE)?;
+    let claims = token.claims().ok_or(InvalidToken::UnreadableClaims)?;
     let user = subject(&claims, &rules.subject_claim)?;
     let expires_ms = expiry(&claims, user, wall_clock_ms, rules.clock_skew_ms)?;
     let latest_ms = wall_clock_ms.saturating_add(rules.clock_skew_ms);
     if claims.time_ms("iat")?.is_some_and(|issued_ms| issued_ms > latest_ms || issued_ms >= expires_ms) {
-        return Err("it is not valid yet".into());
+        return Err(InvalidToken::NotYetValid);
     }
     let scope = claims.texts(&rules.scope_claim)?.unwrap_or_default();
     match rules.required_scope.iter().find(|wanted| !scope.iter().any(|it| it.trim() == *wanted)) {
         None => Ok(holder(user, expires_ms)),
-        Some(missing) => Err(InvalidToken {
-            why: format!("its scope lacks {missing}"),
-            required_scope: Some(rules.required_scope.join(", ")),
+        Some(missing) => Err(InvalidToken::InsufficientScope {
+            missing: missing.clone(),
+            required: rules.required_scope.join(", "),
         }),
     }
 }
 
 fn subject<'a>(claims: &'a Claims, name: &str) -> Result<&'a str> {
     let user = claims.text(name)?.filter(|user| !user.trim().is_empty());
-    Ok(user.ok_or_else(|| format!("it has no claim {name}"))?)
+    user.ok_or_else(|| missing_claim(name))
 }
 
 fn expiry(claims: &Claims, user: &str, wall_clock_ms: i64, clock_skew_ms: i64) -> Result<i64> {
-    let expires_ms = claims.time_ms("exp")?.ok_or("it has no claim exp")?;
+    let expires_ms = claims.time_ms("exp")?.ok_or_else(|| missing_claim("exp"))?;
     let since_ms = wall_clock_ms.saturating_sub(expires_ms);
     if since_ms >= clock_skew_ms {
-        return Err(format!("it expired {} s ago; user {}", since_ms / 1_000, quoted(user)).into());
+        return Err(InvalidToken::Expired { since_s: since_ms / 1_000, user: user.to_owned() });
     }
     Ok(expires_ms)
+}
+
+fn missing_claim(name: &str) -> InvalidToken {
+    InvalidToken::MissingClaim { name: name.to_owned() }
 }
 
 fn holder(user: &str, expires_ms: i64) -> Authenticated {

@@ -6,33 +6,65 @@ mod claims;
 mod tests;
 
 use headwater_base::config::node::SaslMechanism;
-use headwater_login::jwt::is_bearer_token;
+use headwater_login::jwt::{UnknownGroups, WrongClaimType, is_bearer_token};
 
-use crate::{Refusal, scram};
+use crate::{Refusal, quoted, scram};
 pub use claims::{check_signed, check_unsecured};
 
-/// The reason why a token is rejected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InvalidToken {
-    /// The reason for the log. It is not sent to the client.
-    pub why: String,
-    /// The required scope, if the token was rejected for lacking it.
-    required_scope: Option<String>,
-}
-
-impl<T: Into<String>> From<T> for InvalidToken {
-    fn from(why: T) -> Self {
-        Self { why: why.into(), required_scope: None }
-    }
+/// Why a token is rejected. The message is for the log, and is not sent to the client.
+///
+/// The fields hold the unquoted text of the token; the message quotes it.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum InvalidToken {
+    #[error("the listener takes none")]
+    NoValidator,
+    #[error("it is no JWT")]
+    NotJwt,
+    #[error("its algorithm {} is not taken", quoted(.algorithm))]
+    UnsupportedAlgorithm { algorithm: String },
+    #[error("its header has critical extensions")]
+    CriticalExtensions,
+    #[error("no key {} for {} is known", quoted(.key), quoted(.algorithm))]
+    UnknownKey { key: String, algorithm: String },
+    #[error("it is not signed by the key {}", quoted(.key))]
+    WrongSignature { key: String },
+    #[error("it is signed, and this listener has no keys")]
+    UnexpectedSignature,
+    #[error("its claims cannot be read")]
+    UnreadableClaims,
+    #[error("it has no claim {name}")]
+    MissingClaim { name: String },
+    #[error(transparent)]
+    WrongClaimType(#[from] WrongClaimType),
+    #[error("it is not valid yet")]
+    NotYetValid,
+    #[error("it expired {since_s} s ago; user {}", quoted(.user))]
+    Expired { since_s: i64, user: String },
+    #[error("its times contradict each other")]
+    InconsistentTimes,
+    #[error("its issuer {} is not sasl.oauthbearer.expected.issuer", quoted(.issuer))]
+    WrongIssuer { issuer: String },
+    #[error("its audience {} is not in sasl.oauthbearer.expected.audience", quoted(.audience))]
+    WrongAudience { audience: String },
+    #[error("its scope has something empty, or something twice")]
+    MalformedScope,
+    #[error("its scope lacks {missing}")]
+    InsufficientScope { missing: String, required: String },
+    #[error("its user {} is in headwater.oauth.reserved.users", quoted(.user))]
+    ReservedUser { user: String },
+    #[error(transparent)]
+    Groups(#[from] UnknownGroups),
 }
 
 impl From<InvalidToken> for Refusal {
-    fn from(InvalidToken { why, required_scope }: InvalidToken) -> Self {
-        let told = match required_scope {
-            None => r#"{"status":"invalid_token"}"#.to_owned(),
-            Some(scope) => format!(r#"{{"status":"insufficient_scope", "scope":"[{scope}]"}}"#),
+    fn from(error: InvalidToken) -> Self {
+        let told = match &error {
+            InvalidToken::InsufficientScope { required, .. } => {
+                format!(r#"{{"status":"insufficient_scope", "scope":"[{required}]"}}"#)
+            }
+            _ => r#"{"status":"invalid_token"}"#.to_owned(),
         };
-        Self { told, detail: Some(why) }
+        Self { told, detail: Some(error.to_string()) }
     }
 }
 

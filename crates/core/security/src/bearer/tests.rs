@@ -44,7 +44,7 @@ fn s4_times_audience_and_issuer_are_checked() {
         (r#""sub":" ""#, "it has no claim sub"),
     ] {
         let checked = check_signed(&Jwt::parse(&token(more)).expect("a token"), &rules(), NOW_MS);
-        let outcome = checked.map_or_else(|invalid| invalid.why, |client| client.user);
+        let outcome = checked.map_or_else(|invalid| invalid.to_string(), |client| client.user);
         assert!(outcome.starts_with(expected), "{more}: {outcome}");
     }
 }

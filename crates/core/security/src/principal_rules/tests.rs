@@ -13,7 +13,10 @@ fn mapped_users_match_the_reference() {
         let said = match notation.parse(rules) {
             // Skip rules that refer to a missing capture group: Kafka detects that only when it applies the rule, which never happens in
             // these test cases.
-            Err(why) if why.0.contains("No group") => continue,
+            Err(InvalidRule::Replacement {
+                cause: InvalidReplacement::UnknownGroup { .. } | InvalidReplacement::UnknownGroupName { .. },
+                ..
+            }) => continue,
             Err(_) => "invalid".to_owned(),
             Ok(rules) => rules.user(name).map_or_else(|| "no rule".to_owned(), |user| format!("={user}")),
         };
@@ -33,7 +36,7 @@ fn invalid_rules_are_rejected_with_a_reason() {
         ("RULE:(a)/${user}/", "No group with name {user}"),
     ] {
         let refused = PrincipalRules::parse(rules).expect_err(rules);
-        assert!(refused.0.contains(why), "{refused}");
+        assert!(refused.to_string().contains(why), "{refused}");
     }
 }
 

@@ -22,7 +22,7 @@ impl Credentials for Users {
     }
 
     fn bearer(&self, _: &str) -> Result<Authenticated, InvalidToken> {
-        Err("there are none".into())
+        Err(InvalidToken::NoValidator)
     }
 
     fn decoy_key(&self) -> [u8; 16] {

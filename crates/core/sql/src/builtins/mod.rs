@@ -8,6 +8,7 @@ mod table;
 
 use std::sync::Arc;
 
+use crate::error::ValueError;
 use crate::host::Host;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
@@ -18,7 +19,7 @@ pub use aggregate::Aggregator;
 pub type Bound = Box<dyn Fn(&[Value]) -> Outcome + Send + Sync>;
 
 /// Checks a SQL function call at planning time, and returns its implementation or result type, or the reason why the call is invalid.
-pub type Binder<T> = fn(&Call<'_>) -> Result<T, String>;
+pub type Binder<T> = fn(&Call<'_>) -> Result<T, ValueError>;
 
 /// A built-in function.
 #[derive(Clone, Copy)]

@@ -1,6 +1,7 @@
 //! Chooses among the overloads of a function.
 
 use super::Function;
+use crate::error::{Error, Result};
 use crate::types::{Field, Type};
 
 /// An argument of a call.
@@ -187,7 +188,7 @@ pub(crate) fn takes_unit(function: &Function, index: usize) -> bool {
 }
 
 /// The types to which the arguments of a call convert, and the type of its result.
-pub(crate) fn resolve(function: &Function, arguments: &[Argument]) -> Result<(Vec<Type>, Type), String> {
+pub(crate) fn resolve(function: &Function, arguments: &[Argument]) -> Result<(Vec<Type>, Type)> {
     let mut matches: Vec<_> =
         function.signatures.iter().filter_map(|text| Signature::parse(text).apply(arguments)).collect();
     if matches.is_empty() {
@@ -195,18 +196,18 @@ pub(crate) fn resolve(function: &Function, arguments: &[Argument]) -> Result<(Ve
             .iter()
             .map(|it| if it.is_unit { "UNIT".to_owned() } else { it.ty.to_string() })
             .collect();
-        return Err(usage(function, &format!("({})", given.join(", "))));
+        return Err(usage_error(function, &format!("({})", given.join(", "))));
     }
     let is_exact =
         |types: &[Type]| types.iter().zip(arguments).all(|(ty, it)| it.ty == *ty || it.ty == Type::Null);
     Ok(matches.swap_remove(matches.iter().position(|(types, _)| is_exact(types)).unwrap_or(0)))
 }
 
-pub(crate) fn usage(function: &Function, given: &str) -> String {
+pub(crate) fn usage_error(function: &Function, given: &str) -> Error {
     let parameters =
         function.signatures.iter().map(|text| text.rsplit_once(") ").map_or(*text, |(list, _)| list));
     let forms: Vec<String> = parameters.map(|list| format!("{}{list})", function.name)).collect();
-    format!("{} does not take {given}. Use {}.", function.name, forms.join(" or "))
+    Error::new(format!("{} does not take {given}. Use {}.", function.name, forms.join(" or ")))
 }
 
 #[cfg(test)]

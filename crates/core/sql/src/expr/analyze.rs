@@ -52,7 +52,6 @@ impl<'a> Analyzer<'a> {
                 } else {
                     operator(kind, args)
                 }
-                .map_err(Error::new)
             }),
         };
         typed.map_err(|error| error.or_at(expr.position))
@@ -68,7 +67,7 @@ impl<'a> Analyzer<'a> {
 
     /// Analyzes the condition of a WHERE, HAVING or ON clause, and checks that its type is BOOLEAN.
     pub fn condition(&mut self, expr: &ast::Expr, clause: &str) -> Result<Expr> {
-        boolean(self.expr(expr)?, clause).map_err(|message| Error::at(expr.position, message))
+        boolean(self.expr(expr)?, clause).map_err(|error| error.or_at(expr.position))
     }
 
     fn column(&mut self, source: Option<&str>, name: &str) -> Result<Expr> {
@@ -90,8 +89,6 @@ impl<'a> Analyzer<'a> {
         }
     }
 }
-
-type Typed = Result<Expr, String>;
 
 fn node_count(expr: &Expr) -> usize {
     1 + expr.args.iter().map(node_count).sum::<usize>()
@@ -121,7 +118,7 @@ fn interval_arguments(operator: Arithmetic, args: &[ast::Expr]) -> Option<Vec<as
 
 /// Type-checks an operator like [`operator`], with two extra rules for columns whose types were inferred. A struct field name may be
 /// spelled as it is in the records. A string that is compared with a date-time literal is compared as a time.
-fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
+fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
     let is_time = |arg: &Expr| matches!(&arg.op, Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some());
     match kind {
         ExprKind::Field(name) => {
@@ -140,7 +137,7 @@ fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
     operator(kind, args)
 }
 
-fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
+fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
     let predicate = |op, args| Ok(Expr::new(op, Type::Boolean, args));
     let booleans =
         |args: Vec<Expr>, name| args.into_iter().map(|arg| boolean(arg, name)).collect::<Result<Vec<_>, _>>();
@@ -149,13 +146,13 @@ fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
         ExprKind::Field(name) => field(args.remove(0), name),
         ExprKind::Subscript => subscript(args),
         ExprKind::Negate if args[0].ty.is_numeric() => Ok(Expr::new(Op::Negate, args[0].ty.clone(), args)),
-        ExprKind::Negate => Err(format!("{} is {} and cannot be negated.", args[0], args[0].ty)),
+        ExprKind::Negate => Err(Error::new(format!("{} is {} and cannot be negated.", args[0], args[0].ty))),
         ExprKind::Arithmetic(operator) => arithmetic(*operator, args),
         ExprKind::Compare(operator) => {
             let is_ordered =
                 !matches!(operator, Comparison::Equal | Comparison::NotEqual | Comparison::Distinct);
             if *operator != Comparison::Distinct && args.iter().any(|arg| arg.ty == Type::Null) {
-                return Err("A comparison with NULL is never true. Use IS NULL or IS NOT NULL.".to_owned());
+                return Err(Error::new("A comparison with NULL is never true. Use IS NULL or IS NOT NULL."));
             }
             predicate(Op::Compare(*operator), comparable(args, is_ordered)?)
         }
@@ -165,29 +162,31 @@ fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
         ExprKind::Or => predicate(Op::Or, booleans(args, "OR")?),
         ExprKind::IsNull => predicate(Op::IsNull, args),
         ExprKind::In => predicate(Op::In, unify(args)?.0),
-        ExprKind::Like { escape } => match args
-            .iter()
-            .find(|arg| !matches!(arg.ty, Type::String | Type::Null))
-        {
-            Some(arg) => Err(format!("LIKE needs strings, but {arg} is {}. Use CAST(… AS STRING).", arg.ty)),
-            None => predicate(Op::Like { escape: *escape }, args),
-        },
+        ExprKind::Like { escape } => {
+            match args.iter().find(|arg| !matches!(arg.ty, Type::String | Type::Null)) {
+                Some(arg) => Err(Error::new(format!(
+                    "LIKE needs strings, but {arg} is {}. Use CAST(… AS STRING).",
+                    arg.ty
+                ))),
+                None => predicate(Op::Like { escape: *escape }, args),
+            }
+        }
         ExprKind::Case { has_operand } => case(*has_operand, args),
         ExprKind::Cast(ty) if cast::is_castable(&args[0].ty, ty) => Ok(Expr::new(Op::Cast, ty.clone(), args)),
-        ExprKind::Cast(ty) => Err(format!("{} cannot be cast to {ty}.", args[0].ty)),
+        ExprKind::Cast(ty) => Err(Error::new(format!("{} cannot be cast to {ty}.", args[0].ty))),
         ExprKind::Array | ExprKind::Map | ExprKind::Struct(_) => {
             constructor(kind, args).and_then(|expr| expr.ty.check_size().map(|()| expr))
         }
         ExprKind::Interval { .. } => {
-            Err("An INTERVAL can only be added to a date or timestamp, or subtracted from one.".to_owned())
+            Err(Error::new("An INTERVAL can only be added to a date or timestamp, or subtracted from one."))
         }
         ExprKind::Lambda(_) | ExprKind::Column { .. } | ExprKind::Call(_) => {
-            Err("Only FILTER, TRANSFORM and REDUCE take a lambda.".to_owned())
+            Err(Error::new("Only FILTER, TRANSFORM and REDUCE take a lambda."))
         }
     }
 }
 
-fn literal(literal: &Literal) -> Typed {
+fn literal(literal: &Literal) -> Result<Expr> {
     let ty = match literal {
         Literal::Null => Type::Null,
         Literal::Boolean(_) => Type::Boolean,
@@ -195,52 +194,57 @@ fn literal(literal: &Literal) -> Typed {
         Literal::BigInt(_) => Type::BigInt,
         Literal::Double(_) => Type::Double,
         Literal::Decimal(digits) => cast::decimal_type(
-            &cast::parse_decimal(digits).ok_or_else(|| format!("{digits} is not a number."))?,
+            &cast::parse_decimal(digits).ok_or_else(|| Error::new(format!("{digits} is not a number.")))?,
         ),
         Literal::String(_) => Type::String,
     };
     Ok(Expr::literal(literal.clone(), ty))
 }
 
-pub(super) fn boolean(expr: Expr, user: &str) -> Typed {
+pub(super) fn boolean(expr: Expr, user: &str) -> Result<Expr> {
     match expr.ty {
         Type::Boolean | Type::Null => Ok(expr.cast(&Type::Boolean)),
-        _ => Err(format!("{user} needs a condition, but {expr} is {}.", expr.ty)),
+        _ => Err(Error::new(format!("{user} needs a condition, but {expr} is {}.", expr.ty))),
     }
 }
 
-pub(crate) fn field(value: Expr, name: &str) -> Typed {
+pub(crate) fn field(value: Expr, name: &str) -> Result<Expr> {
     let Type::Struct(fields) = &value.ty else {
         let hint = if matches!(value.ty, Type::Map(..)) { " Use ['key'] for a map." } else { "" };
-        return Err(format!("-> needs a struct, but {value} is {}.{hint}", value.ty));
+        return Err(Error::new(format!("-> needs a struct, but {value} is {}.{hint}", value.ty)));
     };
     let Some(index) = fields.iter().position(|field| field.name == name) else {
         let hint = suggestion(name, fields.iter().map(|field| field.name.as_str()));
-        return Err(format!("{value} has no field {name}.{hint}"));
+        return Err(Error::new(format!("{value} has no field {name}.{hint}")));
     };
     Ok(Expr::new(Op::Field(index), fields[index].ty.clone(), vec![value]))
 }
 
-fn subscript(mut args: Vec<Expr>) -> Typed {
+fn subscript(mut args: Vec<Expr>) -> Result<Expr> {
     let (index, collection) = (args.remove(1), args.remove(0));
     let (index_type, ty) = match &collection.ty {
         Type::Array(item) => (Type::BigInt, (**item).clone()),
         Type::Map(key, value) => ((**key).clone(), (**value).clone()),
-        other => return Err(format!("[…] needs an array or a map, but {collection} is {other}.")),
+        other => {
+            return Err(Error::new(format!("[…] needs an array or a map, but {collection} is {other}.")));
+        }
     };
     if index.ty.common(&index_type).as_ref() != Some(&index_type) {
-        return Err(format!("The index of {collection} must be {index_type}, but {index} is {}.", index.ty));
+        return Err(Error::new(format!(
+            "The index of {collection} must be {index_type}, but {index} is {}.",
+            index.ty
+        )));
     }
     Ok(Expr::new(Op::Subscript, ty, vec![collection, index.cast(&index_type)]))
 }
 
-fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Typed {
+fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Result<Expr> {
     let (left, right) = (&args[0].ty, &args[1].ty);
     let common =
         left.common(right).filter(|ty| ty.is_numeric() || *ty == Type::String && operator == Arithmetic::Add);
     let Some(common) = common else {
         let shown = Expr::new(Op::Arithmetic(operator), Type::Null, args.clone());
-        return Err(format!("{shown} cannot be computed from {left} and {right}. Use CAST."));
+        return Err(Error::new(format!("{shown} cannot be computed from {left} and {right}. Use CAST.")));
     };
     let (Type::Decimal { .. }, Some((p1, s1)), Some((p2, s2))) = (&common, left.digits(), right.digits())
     else {
@@ -260,7 +264,7 @@ fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Typed {
 
 /// Converts the operands of a comparison to a common type. A string may be compared with a date or time, and a string literal also with
 /// ROWTIME, WINDOWSTART or WINDOWEND.
-fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>, String> {
+fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
     let is_time = |arg: &Expr| match &arg.op {
         Op::Column(_, name) => {
             [ROWTIME, WINDOWSTART, WINDOWEND].contains(&name.rsplit('.').next().unwrap_or(name))
@@ -296,12 +300,15 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>, String
             }
             (Type::String, time) | (time, Type::String) if time.is_temporal() => time.clone(),
             (known, ty) => known.common(ty).ok_or_else(|| {
-                format!("{} ({}) cannot be compared with {arg} ({ty}). Use CAST.", args[0], args[0].ty)
+                Error::new(format!(
+                    "{} ({}) cannot be compared with {arg} ({ty}). Use CAST.",
+                    args[0], args[0].ty
+                ))
             })?,
         };
     }
     if is_ordered && common.is_nested() {
-        return Err(format!("Values of {common} have no order. Only = and <> compare them."));
+        return Err(Error::new(format!("Values of {common} have no order. Only = and <> compare them.")));
     }
     for arg in &args {
         if let Op::Literal(Literal::String(text)) = &arg.op {
@@ -311,7 +318,7 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>, String
     Ok(args.into_iter().map(|arg| arg.cast(&common)).collect())
 }
 
-fn case(has_operand: bool, mut args: Vec<Expr>) -> Typed {
+fn case(has_operand: bool, mut args: Vec<Expr>) -> Result<Expr> {
     let otherwise = args.pop().expect("the parser adds an ELSE");
     let (mut tests, mut results): (Vec<Expr>, _) =
         (args.drain(..usize::from(has_operand)).collect(), Vec::new());
@@ -325,13 +332,14 @@ fn case(has_operand: bool, mut args: Vec<Expr>) -> Typed {
     results.push(otherwise);
     let mut ty = Type::Null;
     for result in &results {
-        let mismatch = || format!("The results of CASE are {ty}, but {result} is {}. Use CAST.", result.ty);
+        let mismatch =
+            || Error::new(format!("The results of CASE are {ty}, but {result} is {}. Use CAST.", result.ty));
         ty = ty.common(&result.ty).ok_or_else(mismatch)?;
     }
     if ty == Type::Null {
-        return Err(
-            "All results of CASE are NULL, so it has no type. Use CAST(NULL AS type) for one.".to_owned()
-        );
+        return Err(Error::new(
+            "All results of CASE are NULL, so it has no type. Use CAST(NULL AS type) for one.",
+        ));
     }
     let mut tests = if has_operand { comparable(tests, false)? } else { tests }.into_iter();
     let mut args: Vec<Expr> = tests.by_ref().take(usize::from(has_operand)).collect();
@@ -341,10 +349,10 @@ fn case(has_operand: bool, mut args: Vec<Expr>) -> Typed {
     Ok(Expr::new(Op::Case { has_operand }, ty, args))
 }
 
-fn constructor(kind: &ExprKind, args: Vec<Expr>) -> Typed {
+fn constructor(kind: &ExprKind, args: Vec<Expr>) -> Result<Expr> {
     let typed = |exprs, what: &str| match unify(exprs)? {
         (_, Type::Null) => {
-            Err(format!("The type of {what} is unknown. Give one, or use CAST(NULL AS type)."))
+            Err(Error::new(format!("The type of {what} is unknown. Give one, or use CAST(NULL AS type).")))
         }
         unified => Ok(unified),
     };
@@ -353,7 +361,7 @@ fn constructor(kind: &ExprKind, args: Vec<Expr>) -> Typed {
             if let Some((_, name)) =
                 names.iter().enumerate().find(|(index, name)| names[..*index].contains(name))
             {
-                return Err(format!("The struct has two fields named {name}."));
+                return Err(Error::new(format!("The struct has two fields named {name}.")));
             }
             let fields =
                 names.iter().zip(&args).map(|(name, arg)| Field::new(name, arg.ty.clone())).collect();

@@ -5,7 +5,7 @@ use super::{Expr, Op, eval};
 use crate::ast::{self, ExprKind, Literal};
 use crate::builtins::signature::{self, Argument};
 use crate::builtins::{self, Body, Call, Function};
-use crate::error::{Error, Result, suggestion};
+use crate::error::{Error, Result, ValueError, suggestion};
 use crate::temporal;
 use crate::types::Type;
 
@@ -62,10 +62,11 @@ impl Analyzer<'_> {
             arguments.push(Argument { ty: expr.ty.clone(), is_unit: unit.is_some(), is_text });
             typed.push(expr);
         }
-        let (types, mut result) = signature::resolve(function, &arguments).map_err(Error::new)?;
+        let (types, mut result) = signature::resolve(function, &arguments)?;
         let typed: Vec<Expr> = typed.into_iter().zip(&types).map(|(arg, ty)| arg.cast(ty)).collect();
         let constants: Vec<_> = typed.iter().map(|arg| eval::constant(arg, self.host)).collect();
-        let failed = |message| Error::new(format!("{name}: {message}"));
+        let in_call = |error: Error| Error { message: format!("{name}: {}", error.message), ..error };
+        let failed = |error: ValueError| in_call(error.into());
         if let Some(result_type) = function.result_type {
             result =
                 result_type(&Call { types: &types, constants: &constants, result: &result, host: self.host })
@@ -78,12 +79,12 @@ impl Analyzer<'_> {
             Body::Aggregate(prepare) => drop(prepare(&call).map_err(failed)?),
             _ => {}
         }
-        result.check_size().map_err(failed)?;
+        result.check_size().map_err(in_call)?;
         Ok(Expr::new(Op::Call(function.name.to_owned()), result, typed))
     }
 
     fn lambda_call(&mut self, function: &Function, args: &[ast::Expr]) -> Result<Expr> {
-        let misuse = || Error::new(signature::usage(function, "these arguments"));
+        let misuse = || signature::usage_error(function, "these arguments");
         let collection = self.expr(args.first().ok_or_else(misuse)?)?;
         let item = match &collection.ty {
             Type::Array(item) => vec![(**item).clone()],
@@ -91,10 +92,9 @@ impl Analyzer<'_> {
             _ => return Err(misuse()),
         };
         let (ty, rest) = match (function.name, &args[1..], item.len()) {
-            ("FILTER", [test], _) => (
-                collection.ty.clone(),
-                vec![boolean(self.lambda(test, &item)?, "FILTER").map_err(Error::new)?],
-            ),
+            ("FILTER", [test], _) => {
+                (collection.ty.clone(), vec![boolean(self.lambda(test, &item)?, "FILTER")?])
+            }
             ("TRANSFORM", [element], 1) => {
                 let element = self.lambda(element, &item)?;
                 (Type::array(element.ty.clone()), vec![element])
@@ -117,7 +117,7 @@ impl Analyzer<'_> {
             }
             _ => return Err(misuse()),
         };
-        ty.check_size().map_err(Error::new)?;
+        ty.check_size()?;
         Ok(Expr::new(Op::Call(function.name.to_owned()), ty, [vec![collection], rest].concat()))
     }
 

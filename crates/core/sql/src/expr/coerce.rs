@@ -6,6 +6,7 @@ use bigdecimal::ToPrimitive;
 use super::{Expr, Op};
 use crate::ast::Literal;
 use crate::cast;
+use crate::error::{Error, Result};
 use crate::types::Type;
 
 /// The common type to which both `target` and the expression `expr` can be coerced, if there is one.
@@ -56,11 +57,11 @@ fn merge(target: &Type, expr: &Expr) -> Option<Type> {
 }
 
 /// Converts expressions to a common type: that of the first non-NULL expression, widened as the others require.
-pub(super) fn unify(exprs: Vec<Expr>) -> Result<(Vec<Expr>, Type), String> {
+pub(super) fn unify(exprs: Vec<Expr>) -> Result<(Vec<Expr>, Type)> {
     let mut ty = Type::Null;
     for expr in &exprs {
         ty = merge(&ty, expr)
-            .ok_or_else(|| format!("{expr} ({}) does not convert to {ty}. Use CAST.", expr.ty))?;
+            .ok_or_else(|| Error::new(format!("{expr} ({}) does not convert to {ty}. Use CAST.", expr.ty)))?;
     }
     Ok((exprs.into_iter().map(|expr| expr.cast(&ty)).collect(), ty))
 }

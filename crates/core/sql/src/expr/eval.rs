@@ -92,7 +92,7 @@ impl Program {
         let mut text = expr.to_string();
         text.truncate(text.floor_char_boundary(MAX_TEXT_BYTES));
         Ok(Program {
-            root: compile(expr, host).map_err(Error::new)?,
+            root: compile(expr, host)?,
             text,
             host: host.clone(),
             checks_null_rules: host.warns_of_nonstandard_results().into(),
@@ -188,7 +188,7 @@ pub(crate) fn constant(expr: &Expr, host: &Arc<dyn Host>) -> Option<Value> {
     compile(expr, host).ok()?.constant().cloned()
 }
 
-fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node, String> {
+fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node> {
     let mut args = Vec::with_capacity(expr.args.len());
     for arg in &expr.args {
         args.push(compile(arg, host)?);
@@ -213,7 +213,7 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node, String> {
 }
 
 /// Compiles an expression's operator, and returns whether its result depends on the arguments alone.
-fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind, bool), String> {
+fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind, bool)> {
     let kind = match &expr.op {
         Op::Literal(literal) => Kind::Constant(match literal {
             Literal::Null => Value::Null,
@@ -249,7 +249,8 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Map => Kind::Map,
         Op::Struct => Kind::Struct,
         Op::Call(name) => {
-            let function = builtins::find(name).ok_or_else(|| format!("There is no function {name}."))?;
+            let function =
+                builtins::find(name).ok_or_else(|| Error::new(format!("There is no function {name}.")))?;
             let takes_nulls = function.takes_nulls;
             let is_concatenation = name == "CONCAT";
             match (function.body, function.name) {
@@ -267,7 +268,7 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
                 (Body::Lambda, "TRANSFORM") => Kind::Transform,
                 (Body::Lambda, _) => Kind::Reduce,
                 (Body::Aggregate(_), _) => {
-                    return Err(format!("The aggregate function {name} is not allowed here."));
+                    return Err(Error::new(format!("The aggregate function {name} is not allowed here.")));
                 }
             }
         }

@@ -137,16 +137,25 @@ impl From<Expr> for Vec<(Op, Type, usize)> {
     }
 }
 
-impl TryFrom<Vec<(Op, Type, usize)>> for Expr {
-    type Error = &'static str;
+/// Why the nodes of a stored plan do not form an expression.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum NodeListError {
+    #[error("an operator lacks operands")]
+    MissingOperands,
+    #[error("the nodes are not one expression")]
+    NotOneExpression,
+}
 
-    fn try_from(nodes: Vec<(Op, Type, usize)>) -> Result<Expr, &'static str> {
+impl TryFrom<Vec<(Op, Type, usize)>> for Expr {
+    type Error = NodeListError;
+
+    fn try_from(nodes: Vec<(Op, Type, usize)>) -> Result<Expr, NodeListError> {
         let mut stack = Vec::new();
         for (op, ty, count) in nodes {
-            let args = stack.split_off(stack.len().checked_sub(count).ok_or("an operator lacks operands")?);
+            let args = stack.split_off(stack.len().checked_sub(count).ok_or(NodeListError::MissingOperands)?);
             stack.push(Expr::new(op, ty, args));
         }
-        stack.pop().filter(|_| stack.is_empty()).ok_or("the nodes are not one expression")
+        stack.pop().filter(|_| stack.is_empty()).ok_or(NodeListError::NotOneExpression)
     }
 }
 

@@ -191,6 +191,6 @@ mod tests {
         ];
         let mut written = Vec::new();
         write_list(&row, &mut written);
-        assert_eq!((written, read_row(&bytes).map_err(String::from)), (bytes.to_vec(), Ok(row)));
+        assert_eq!((written, read_row(&bytes).map_err(|error| error.to_string())), (bytes.to_vec(), Ok(row)));
     }
 }

@@ -297,7 +297,7 @@ mod tests {
                 if let Some(row) = reader.read(&object, &text) {
                     assert_eq!(
                         Ok(row),
-                        json::read(&text, object).map_err(String::from),
+                        json::read(&text, object).map_err(|error| error.to_string()),
                         "seed {seed}: {text}"
                     );
                     accepted += 1;

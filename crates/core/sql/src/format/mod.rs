@@ -18,7 +18,7 @@ mod survey;
 use serde::{Deserialize, Serialize};
 
 use crate::cast::{cast, fit_decimal};
-use crate::error::ValueError;
+use crate::error::{Error, Result, ValueError};
 use crate::temporal::DAY_MS;
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Value};
@@ -113,7 +113,7 @@ impl FormatSpec {
     }
 
     /// Refuses columns that the format cannot hold.
-    pub(crate) fn check(&self, columns: &[Field]) -> Result<(), String> {
+    pub(crate) fn check(&self, columns: &[Field]) -> Result<()> {
         let name = self.format.name();
         let is_unsupported = |ty: &Type| match self.format {
             Format::None => true,
@@ -122,16 +122,18 @@ impl FormatSpec {
             _ => ty.contains(&|ty| matches!(ty, Type::Map(key, _) if **key != Type::String)),
         };
         match columns.iter().find(|column| is_unsupported(&column.ty)) {
-            Some(column) if column.ty.is_nested() && self.format as usize >= Format::Json as usize => Err(
-                format!("The keys of a map must be STRING in the format {name}, unlike those in {column}."),
-            ),
-            Some(column) => {
-                Err(format!("The format {name} cannot hold the column {column}. JSON and AVRO can."))
+            Some(column) if column.ty.is_nested() && self.format as usize >= Format::Json as usize => {
+                Err(Error::new(format!(
+                    "The keys of a map must be STRING in the format {name}, unlike those in {column}."
+                )))
             }
-            None if self.format == Format::Kafka && columns.len() > 1 => Err(format!(
+            Some(column) => Err(Error::new(format!(
+                "The format {name} cannot hold the column {column}. JSON and AVRO can."
+            ))),
+            None if self.format == Format::Kafka && columns.len() > 1 => Err(Error::new(format!(
                 "The format KAFKA holds one column, not {}. JSON and AVRO hold more.",
                 columns.len()
-            )),
+            ))),
             None => Ok(()),
         }
     }

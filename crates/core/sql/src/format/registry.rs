@@ -4,6 +4,7 @@ use headwater_schema::{JsonValue, RecordCodec, Schema, SchemaType};
 use headwater_topology::Part;
 
 use super::{Format, FormatSpec, avro, json_schema, protobuf};
+use crate::error::{Error, ErrorKind, Result};
 use crate::limits::{MAX_COLUMNS, MAX_TYPE_DEPTH};
 use crate::types::{Field, Type};
 
@@ -17,14 +18,16 @@ pub(crate) enum Model {
 }
 
 impl WriterSchema {
-    pub fn new(schema: &Schema) -> Result<WriterSchema, String> {
+    pub fn new(schema: &Schema) -> Result<WriterSchema> {
         Ok(WriterSchema(match schema.kind() {
             SchemaType::Avro => {
                 Model::Avro(avro::Layout::new(schema.avro_type().expect("it is an Avro schema")))
             }
-            SchemaType::Json => Model::Json(schema.json_document().ok_or("The schema is not JSON.")?),
+            SchemaType::Json => {
+                Model::Json(schema.json_document().ok_or_else(|| Error::new("The schema is not JSON."))?)
+            }
             SchemaType::Protobuf => {
-                let codec = schema.codec().map_err(|error| error.to_string())?;
+                let codec = schema.codec().map_err(|error| Error::from_cause(ErrorKind::Statement, error))?;
                 Model::Protobuf(protobuf::Layout::new(&codec), codec)
             }
         }))
@@ -39,16 +42,16 @@ impl WriterSchema {
     }
 
     /// The codec and layout index of the named Protobuf message, or of the first one if no name is given. `None` for other schema types.
-    pub(crate) fn message(&self, name: Option<&str>) -> Result<Option<(RecordCodec, usize)>, String> {
+    pub(crate) fn message(&self, name: Option<&str>) -> Result<Option<(RecordCodec, usize)>> {
         let Model::Protobuf(layout, first) = &self.0 else { return Ok(None) };
         let codec = name
             .map_or(Ok(first.clone()), |name| first.with_message(name))
-            .map_err(|error| format!("{error}."))?;
+            .map_err(|error| Error::new(format!("{error}.")).with_cause(error))?;
         Ok(codec.record_name().and_then(|name| layout.message(name)).map(|id| (codec, id)))
     }
 
     /// The SQL type of the schema's records, with the schema's field names. A field whose type contains itself is left out.
-    pub(crate) fn to_type(&self, message: Option<&str>) -> Result<Type, String> {
+    pub(crate) fn to_type(&self, message: Option<&str>) -> Result<Type> {
         let expansion = &mut Expansion::default();
         let ty = match &self.0 {
             Model::Avro(layout) => layout.root_type(expansion),
@@ -58,7 +61,9 @@ impl WriterSchema {
             }
         };
         let ty = ty.filter(|_| expansion.steps <= Expansion::MAX_STEPS);
-        let ty = ty.ok_or("The schema has no SQL type, or is too large. List the columns that you need.")?;
+        let ty = ty.ok_or_else(|| {
+            Error::new("The schema has no SQL type, or is too large. List the columns that you need.")
+        })?;
         ty.check_size().map(|()| ty)
     }
 }
@@ -92,18 +97,18 @@ pub(crate) fn subject(topic: &str, part: Part) -> String {
     [topic, if part == Part::Key { "-key" } else { "-value" }].concat()
 }
 
-pub(super) fn check_field_name(name: &str, language: &str) -> Result<(), String> {
+pub(super) fn check_field_name(name: &str, language: &str) -> Result<()> {
     let is_legal = |character: char| character.is_ascii_alphanumeric() || character == '_';
     if name.chars().all(is_legal) && !name.starts_with(|first: char| first.is_ascii_digit()) {
         return Ok(());
     }
-    Err(format!(
+    Err(Error::new(format!(
         "`{name}` is not a name in {language}, which takes letters, digits after the first, and '_'. Use an alias."
-    ))
+    )))
 }
 
 /// Derives a schema from columns, for a format that uses schemas.
-pub(crate) fn derive_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<Schema>, String> {
+pub(crate) fn derive_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<Schema>> {
     let (ty, name) = (spec.record_type(columns), spec.schema_name.as_deref());
     let (kind, text) = match spec.format {
         _ if columns.is_empty() => return Ok(None),
@@ -115,5 +120,7 @@ pub(crate) fn derive_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Opti
         _ => return Ok(None),
     };
     let schema = Schema::parse(kind, &text, &[]);
-    schema.map(Some).map_err(|error| format!("The columns have no {} schema: {error}.", spec.format.name()))
+    schema.map(Some).map_err(|error| {
+        Error::new(format!("The columns have no {} schema: {error}.", spec.format.name())).with_cause(error)
+    })
 }

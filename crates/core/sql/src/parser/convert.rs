@@ -103,7 +103,7 @@ fn decompose(expr: &sql::Expr) -> Result<Parts<'_>> {
         sql::Expr::CompoundIdentifier(names) if names.len() == 2 => column(Some(&names[0]), &names[1]),
         sql::Expr::Value(value) => {
             let position = position(value.span);
-            let literal = literal(&value.value).map_err(|message| Error::at(position, message))?;
+            let literal = literal(&value.value).map_err(|error| error.or_at(position))?;
             Parts { position: Some(position), ..parts(ExprKind::Literal(literal), []) }
         }
         sql::Expr::Prefixed { prefix, value } => extension(prefix, value)?,
@@ -198,21 +198,27 @@ fn operator(operator: &BinaryOperator) -> Result<ExprKind> {
 
 /// Converts a literal. A number with an exponent is a DOUBLE, one with a decimal point is a DECIMAL, and any other is an INT or, if it is
 /// too large, a BIGINT.
-fn literal(value: &sql::Value) -> Result<Literal, String> {
+fn literal(value: &sql::Value) -> Result<Literal> {
     match value {
         sql::Value::Boolean(value) => Ok(Literal::Boolean(*value)),
         sql::Value::SingleQuotedString(text) => Ok(Literal::String(text.clone())),
         sql::Value::Number(digits, _) if digits.len() > MAX_PRECISION as usize => {
-            Err(format!("A number can have at most {MAX_PRECISION} digits."))
+            Err(Error::new(format!("A number can have at most {MAX_PRECISION} digits.")))
         }
         sql::Value::Number(digits, _) if digits.contains(['e', 'E']) => {
             let number = digits.parse().ok().filter(|number: &f64| number.is_finite());
-            number.map(Literal::Double).ok_or_else(|| format!("{digits} is outside the range of DOUBLE."))
+            number
+                .map(Literal::Double)
+                .ok_or_else(|| Error::new(format!("{digits} is outside the range of DOUBLE.")))
         }
         sql::Value::Number(digits, _) if digits.contains('.') => Ok(Literal::Decimal(digits.clone())),
         sql::Value::Number(digits, _) => (digits.parse().map(Literal::Integer))
             .or_else(|_| digits.parse().map(Literal::BigInt))
-            .map_err(|_| format!("{digits} is outside the range of BIGINT. Write {digits}.0 for a DECIMAL.")),
+            .map_err(|_| {
+                Error::new(format!(
+                    "{digits} is outside the range of BIGINT. Write {digits}.0 for a DECIMAL."
+                ))
+            }),
         _ => Ok(Literal::Null),
     }
 }

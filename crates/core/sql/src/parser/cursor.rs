@@ -258,6 +258,7 @@ impl Cursor<'_, '_> {
         self.parser.parse_subexpr(precedence).map_err(|error| self.error(error))
     }
 
+    /// Converts an error of `sqlparser`. Its text is parsed, because it has neither a code nor a field for the position.
     pub fn error(&self, error: ParserError) -> Error {
         let (ParserError::ParserError(text) | ParserError::TokenizerError(text)) = error else {
             let message = format!("Expressions can be nested at most {MAX_NESTING} levels deep.");

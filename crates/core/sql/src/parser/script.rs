@@ -95,7 +95,7 @@ mod tests {
     fn variables_are_replaced_once() {
         let variables = BTreeMap::from([("a".to_owned(), "${b}".to_owned())]);
         let text = substitute("${A} '${a}${topic} $${a}' -- ${c}", &variables);
-        assert_eq!(text.as_deref(), Ok("${b} '${b}${topic} ${a}' -- ${c}"));
+        assert_eq!(text.expect("the variable is defined"), "${b} '${b}${topic} ${a}' -- ${c}");
         assert!(substitute("${c}", &variables).is_err());
     }
 }

@@ -65,7 +65,7 @@ impl Cursor<'_, '_> {
         let position = self.position();
         let types = [("DATE", Type::Date), ("TIME", Type::Time), ("TIMESTAMP", Type::Timestamp)];
         if let Some((_, ty)) = types.iter().find(|(word, _)| self.take(word)) {
-            cast::parse(&written, ty).map_err(|message| Error::at(position, message))?;
+            cast::parse(&written, ty).map_err(|error| Error::from(error).or_at(position))?;
             return Ok(Some(cast_to(ty, span, text(self.string()?, span))));
         } else if !self.take("INTERVAL") {
             return Ok(None);

@@ -76,7 +76,7 @@ impl Cursor<'_, '_> {
         } else {
             self.named_type()?
         };
-        ty.check_size().map_err(|message| Error::at(position, message))?;
+        ty.check_size().map_err(|error| error.or_at(position))?;
         Ok(ty)
     }
 
@@ -98,7 +98,7 @@ impl Cursor<'_, '_> {
             // A custom type can be large, so the struct's total size is checked while fields are added.
             if fields.len().is_power_of_two() {
                 let ty = Type::Struct(fields.clone());
-                ty.check_size().map_err(|message| Error::at(position, message))?;
+                ty.check_size().map_err(|error| error.or_at(position))?;
             }
             Ok(())
         })?;

@@ -124,11 +124,7 @@ impl Planner<'_> {
         let (mut spec, mut fields) = (source.format(part).clone(), source.fields(part));
         let (subject, is_declared) = (format::subject(&source.topic, part), !fields.is_empty());
         let needs_latest = spec.format.uses_registry() && spec.schema_id.is_none();
-        let latest = needs_latest
-            .then(|| self.host.latest_schema(&subject))
-            .transpose()
-            .map_err(Error::unavailable)?
-            .flatten();
+        let latest = needs_latest.then(|| self.host.latest_schema(&subject)).transpose()?.flatten();
         let unwrapped =
             spec.format.has_optional_wrapping() && (part == Part::Key || self.unwraps_values(with)?);
         let mut inferred = None;
@@ -143,9 +139,7 @@ impl Planner<'_> {
             _ if is_declared => {}
             (Some(id), _) => inferred = Some(self.schema_type(&spec, &*self.schema_by_id(&subject, id)?)?),
             (None, Some((id, schema))) => {
-                inferred = Some(infer::upper_case(
-                    &self.schema_type(&spec, &WriterSchema::new(schema).map_err(Error::new)?)?,
-                ));
+                inferred = Some(infer::upper_case(&self.schema_type(&spec, &WriterSchema::new(schema)?)?));
                 spec.schema_id = Some(*id);
             }
             (None, None)
@@ -156,7 +150,7 @@ impl Planner<'_> {
             (None, None) => {}
         }
         if let Some(ty) = inferred {
-            fields = infer::columns(ty, unwrapped, infer::sole_name(part)).map_err(Error::new)?;
+            fields = infer::columns(ty, unwrapped, infer::sole_name(part))?;
         }
         if fields.is_empty() && part == Part::Value && (needs_latest || source.columns.is_empty()) {
             let reason = if needs_latest && latest.is_some() {
@@ -171,9 +165,8 @@ impl Planner<'_> {
             )));
         }
         self.wrap(with, part, &mut spec, &fields)?;
-        spec.check(&fields).map_err(Error::new)?;
-        let derived =
-            if is_declared { format::derive_schema(&spec, &fields).map_err(Error::new)? } else { None };
+        spec.check(&fields)?;
+        let derived = if is_declared { format::derive_schema(&spec, &fields)? } else { None };
         if !is_declared {
             let at = if part == Part::Key { 0 } else { source.columns.len() };
             source.columns.splice(at..at, to_columns(fields, part));
@@ -185,13 +178,13 @@ impl Planner<'_> {
     }
 
     fn sample_json(&self, topic: &str) -> Result<Option<(FormatSpec, Vec<Field>)>> {
-        let records = self.topics.sample(topic, SAMPLE_RECORDS).map_err(Error::unavailable)?;
+        let records = self.topics.sample(topic, SAMPLE_RECORDS)?;
         Ok(infer::from_sample(topic, &records, Part::Value, self.host)?
             .filter(|(spec, _)| spec.format == Format::Json))
     }
 
     pub(super) fn schema_by_id(&self, subject: &str, id: i32) -> Result<Arc<WriterSchema>> {
-        let schema = self.host.schema(subject, SchemaId::Id(id)).map_err(Error::unavailable)?;
+        let schema = self.host.schema(subject, SchemaId::Id(id))?;
         schema.ok_or_else(|| Error::new(format!("The registry has no schema with the id {id}.")))
     }
 
@@ -203,7 +196,7 @@ impl Planner<'_> {
                 spec.format.name()
             )));
         }
-        schema.to_type(spec.schema_name.as_deref()).map_err(Error::new)
+        schema.to_type(spec.schema_name.as_deref())
     }
 
     /// Validates a stream's or table's existing topic against the WITH properties, or returns the topic to create if it does not exist.
@@ -224,7 +217,7 @@ impl Planner<'_> {
             ));
         }
         let retention_ms = with.number::<i64>("RETENTION_MS", -1)?;
-        if let Some(existing) = self.topics.describe(name).map_err(Error::unavailable)? {
+        if let Some(existing) = self.topics.describe(name)? {
             let sizes = [
                 ("PARTITIONS", partitions, existing.partitions),
                 ("REPLICAS", replicas.map(i32::from), existing.replicas.into()),
@@ -237,7 +230,7 @@ impl Planner<'_> {
             };
         }
         let Some(partitions) = partitions.or(like.map(|like| like.partitions)) else {
-            let names = self.topics.names().map_err(Error::unavailable)?;
+            let names = self.topics.names()?;
             let similar = names.iter().find(|known| !suggestion(name, [known.as_str()]).is_empty());
             let hint = similar.map_or(String::new(), |similar| format!(" Did you mean '{similar}'?"));
             return Err(with.error(
@@ -351,7 +344,7 @@ impl Planner<'_> {
         }
         source.columns.extend(declared(added)?);
         source.value_format.schema_id = None;
-        source.value_format.check(&source.fields(Part::Value)).map_err(Error::new)?;
+        source.value_format.check(&source.fields(Part::Value))?;
         self.check_source(&source)?;
         let message = format!("Altered the {kind} {}", source.name);
         self.prepare(Change::Create { source: Box::new(source), query: None, replace: true }, message)

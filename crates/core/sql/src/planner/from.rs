@@ -296,7 +296,7 @@ impl Planner<'_> {
         if let Some(log) = self.processing_log(relation) {
             return Ok(log);
         }
-        let names = self.topics.names().map_err(Error::unavailable)?;
+        let names = self.topics.names()?;
         let similar = names.iter().find(|name| name.eq_ignore_ascii_case(&relation.spelling));
         let Some(topic) = names.iter().find(|name| **name == relation.spelling).or(similar) else {
             let known = self
@@ -321,7 +321,7 @@ impl Planner<'_> {
     }
 
     fn topic_source(&self, topic: &str) -> Result<Source> {
-        let records = self.topics.sample(topic, SAMPLE_RECORDS).map_err(Error::unavailable)?;
+        let records = self.topics.sample(topic, SAMPLE_RECORDS)?;
         let (key_format, mut keys) = infer::from_sample(topic, &records, Part::Key, self.host)?
             .unwrap_or((FormatSpec::new(Format::None), Vec::new()));
         let value = infer::from_value_subject(topic, &records, self.host)?;
@@ -414,7 +414,7 @@ impl Planner<'_> {
         [left_key, right_key, local_key]: [&[Expr]; 3],
         mode: Mode,
     ) -> Result<JoinMethod> {
-        let method = choose_method(left, right, join, [left_key, right_key]).map_err(Error::new)?;
+        let method = choose_method(left, right, join, [left_key, right_key])?;
         let own = |flow: &Flow, key| flow.partitioned_by.clone().filter(|_| flow.is_keyed_by(key));
         match method {
             JoinMethod::Streams(_) => {
@@ -437,9 +437,7 @@ impl Planner<'_> {
                 return Ok(method);
             }
         }
-        let count = |topic: &str| {
-            Ok::<_, Error>(self.topics.describe(topic).map_err(Error::unavailable)?.map(|it| it.partitions))
-        };
+        let count = |topic: &str| Ok::<_, Error>(self.topics.describe(topic)?.map(|it| it.partitions));
         if let (Some(a), Some(b), Mode::Persistent) = (&left.fixed_by, &right.fixed_by, mode)
             && let (Some(a_count), Some(b_count)) = (count(a)?, count(b)?)
             && a_count != b_count
@@ -461,19 +459,18 @@ fn choose_method(
     right: &Flow,
     join: &ast::Join,
     [left_key, right_key]: [&[Expr]; 2],
-) -> Result<JoinMethod, String> {
+) -> Result<JoinMethod> {
     let name = &right.pipeline.source.name;
     if left.window.map(|it| it == KeyWindow::Session) != right.window.map(|it| it == KeyWindow::Session) {
-        return Err(
-            "Both sides of a join must have no windows, both sessions, or both windows of a fixed size."
-                .to_owned(),
-        );
+        return Err(Error::new(
+            "Both sides of a join must have no windows, both sessions, or both windows of a fixed size.",
+        ));
     } else if left.window.is_some() && !(left.is_keyed_by(left_key) && right.is_keyed_by(right_key)) {
-        return Err("Windowed sources can be joined only on their keys.".to_owned());
+        return Err(Error::new("Windowed sources can be joined only on their keys."));
     }
 
     let is_first = left.pipeline.all().count() == 1;
-    Err(match (left.kind, right.kind, join.within, join.kind) {
+    let message = match (left.kind, right.kind, join.within, join.kind) {
         (SourceKind::Stream, SourceKind::Stream, Some(within), _) => return Ok(JoinMethod::Streams(within)),
         (SourceKind::Stream, SourceKind::Stream, None, _) => {
             "A join of two streams needs a window, as in WITHIN 1 HOUR.".to_owned()
@@ -493,7 +490,8 @@ fn choose_method(
         (_, _, _, JoinKind::Inner | JoinKind::Left) if is_first => return Ok(JoinMethod::ForeignKey),
         _ => "Only the first join, if INNER or LEFT, can be on a column that is not the key or is NULL after an outer join."
             .to_owned(),
-    })
+    };
+    Err(Error::new(message))
 }
 
 impl Flow {

@@ -116,7 +116,7 @@ impl Planner<'_> {
             let mismatch = Error::new(format!("{column} is {ty}, but {typed} is {}.", typed.ty));
             let typed = self.without_unknown_fields(typed, ty);
             let converted = assign(query::check_scalar(typed, "VALUES")?, ty).ok_or(mismatch)?;
-            Program::new(&converted, self.host)?.try_eval(&[]).map_err(Error::new)
+            Program::new(&converted, self.host)?.try_eval(&[]).map_err(Error::from)
         };
         value().map_err(|error| error.or_at(expr.position))
     }

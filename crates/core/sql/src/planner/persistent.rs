@@ -13,7 +13,7 @@ use crate::source::Source;
 
 impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
-        let topic = self.topics.describe(&first_source.topic).map_err(Error::unavailable)?;
+        let topic = self.topics.describe(&first_source.topic)?;
         Ok(Options { watermarks: true, partitions: topic.map(|it| it.partitions), ..Options::default() })
     }
 
@@ -45,7 +45,7 @@ impl Planner<'_> {
             Some("any") => return Ok(false),
             _ => {}
         }
-        Ok(match self.topics.key_placement(&source.topic).map_err(Error::unavailable)? {
+        Ok(match self.topics.key_placement(&source.topic)? {
             KeyPlacement::Murmur2 => true,
             KeyPlacement::Other => false,
             KeyPlacement::Unknown => self.catalog.writers(&source.name).any(|query| query.owner.is_some()),

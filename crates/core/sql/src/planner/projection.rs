@@ -113,7 +113,7 @@ pub(super) fn items(
                     ));
                 };
                 for field in fields {
-                    let expr = analyze::field(typed.clone(), &field.name).map_err(Error::new)?;
+                    let expr = analyze::field(typed.clone(), &field.name)?;
                     items.push(Item { name: namer.expression(&expr), expr, position });
                 }
             }

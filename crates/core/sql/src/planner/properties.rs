@@ -29,14 +29,14 @@ pub(super) fn of_part(part: Part, suffix: &str) -> String {
     format!("{}_{suffix}", if part == Part::Key { "KEY" } else { "VALUE" })
 }
 
-fn parse_format(name: &str) -> Result<Format, String> {
+fn parse_format(name: &str) -> Result<Format> {
     Format::ALL.into_iter().find(|format| format.name().eq_ignore_ascii_case(name)).ok_or_else(|| {
         let names = Format::ALL.map(Format::name);
-        format!(
+        Error::new(format!(
             "There is no format '{name}'. The formats are {}.{}",
             names.join(", "),
             suggestion(name, names)
-        )
+        ))
     })
 }
 
@@ -96,7 +96,7 @@ impl<'a> WithClause<'a> {
             (None, Some(text)) => ("FORMAT", text),
             (None, None) => return Ok(None),
         };
-        parse_format(&text).map(Some).map_err(|message| self.error(name, message))
+        parse_format(&text).map(Some).map_err(|error| self.error(name, error.message))
     }
 
     /// Applies the WITH clause's options for the key or value format, such as the delimiter, to `spec`. The wrapping of single values is
@@ -182,7 +182,7 @@ impl<'a> WithClause<'a> {
 impl Planner<'_> {
     pub(super) fn default_format(&self, part: Part) -> Result<Option<Format>> {
         match self.properties.get(&format!("ksql.persistence.default.format.{part}")) {
-            Some(name) => parse_format(name).map(Some).map_err(Error::new),
+            Some(name) => parse_format(name).map(Some),
             None => Ok((part == Part::Key).then_some(Format::Kafka)),
         }
     }

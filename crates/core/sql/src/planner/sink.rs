@@ -134,7 +134,7 @@ impl Planner<'_> {
         self.check_replacement(create, &sink)?;
         let schemas =
             [self.sink_schema(&sink, Part::Key, with)?, self.sink_schema(&sink, Part::Value, with)?];
-        let like = self.topics.describe(&pipeline.source.topic).map_err(Error::unavailable)?;
+        let like = self.topics.describe(&pipeline.source.topic)?;
         let like =
             like.ok_or_else(|| Error::new(format!("The topic {} no longer exists.", pipeline.source.topic)))?;
         let mut create_topic = self.topic_to_create(&sink, with, Some(like))?;
@@ -198,7 +198,7 @@ impl Planner<'_> {
         let mut spec = with.options(part, base)?;
         self.wrap(with, part, &mut spec, columns)?;
         spec.check(columns)
-            .map_err(|message| Error::new(format!("{message} Set {} in WITH.", of_part(part, "FORMAT"))))?;
+            .map_err(|error| Error::new(format!("{error} Set {} in WITH.", of_part(part, "FORMAT"))))?;
         Ok(spec)
     }
 
@@ -212,7 +212,7 @@ impl Planner<'_> {
     ) -> Result<Option<(String, Schema)>> {
         let (spec, columns) = (sink.format(part), sink.fields(part));
         let Some(id) = spec.schema_id else {
-            let derived = format::derive_schema(spec, &columns).map_err(Error::new)?;
+            let derived = format::derive_schema(spec, &columns)?;
             return Ok(derived
                 .filter(|_| spec.format.uses_registry())
                 .map(|schema| (format::subject(&sink.topic, part), schema)));

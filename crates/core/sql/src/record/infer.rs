@@ -18,11 +18,11 @@ pub(crate) fn sole_name(part: Part) -> &'static str {
 }
 
 /// The SQL columns for a record key or value of type `ty`: the struct's fields, or with `unwrapped` a single column named `sole_name`.
-pub(crate) fn columns(ty: Type, unwrapped: bool, sole_name: &str) -> Result<Vec<Field>, String> {
+pub(crate) fn columns(ty: Type, unwrapped: bool, sole_name: &str) -> Result<Vec<Field>> {
     match ty {
         _ if unwrapped => Ok(vec![Field::new(sole_name, ty)]),
         Type::Struct(fields) => Ok(fields),
-        _ => Err(format!("The schema is {ty}, not a record. Set WRAP_SINGLE_VALUE = FALSE.")),
+        _ => Err(Error::new(format!("The schema is {ty}, not a record. Set WRAP_SINGLE_VALUE = FALSE."))),
     }
 }
 
@@ -80,9 +80,9 @@ pub(crate) fn from_sample(
     if let Some((id, field, bytes)) =
         frames.iter().max_by_key(|(id, ..)| *id).filter(|_| is_most(frames.len()))
         && *id != headwater_schema::SchemaId::Id(0)
-        && let Some(schema) = host.schema(&subject(topic, part), *id).map_err(Error::unavailable)?
+        && let Some(schema) = host.schema(&subject(topic, part), *id)?
     {
-        let (spec, columns) = from_schema(&schema, part).map_err(Error::new)?;
+        let (spec, columns) = from_schema(&schema, part)?;
         if bytes.len() != 8
             || super::RowReader::new(&spec, columns.clone(), host)?.read(*field, bytes).is_ok()
         {
@@ -119,14 +119,11 @@ pub(crate) fn from_value_subject(
     if let Some(sampled) = from_sample(topic, records, Part::Value, host)? {
         return Ok(Some(sampled));
     }
-    let latest = host.latest_schema(&subject(topic, Part::Value)).map_err(Error::unavailable)?;
-    latest
-        .map(|(_, schema)| from_schema(&WriterSchema::new(&schema)?, Part::Value))
-        .transpose()
-        .map_err(Error::new)
+    let latest = host.latest_schema(&subject(topic, Part::Value))?;
+    latest.map(|(_, schema)| from_schema(&WriterSchema::new(&schema)?, Part::Value)).transpose()
 }
 
-fn from_schema(schema: &WriterSchema, part: Part) -> Result<(FormatSpec, Vec<Field>), String> {
+fn from_schema(schema: &WriterSchema, part: Part) -> Result<(FormatSpec, Vec<Field>)> {
     let ty = upper_case(&schema.to_type(None)?);
     let is_record =
         matches!(ty, Type::Struct(_)) && (part == Part::Value || schema.format() == Format::Protobuf);

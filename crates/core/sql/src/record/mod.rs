@@ -6,7 +6,7 @@ mod rows;
 use std::sync::Arc;
 
 use headwater_schema::Frame;
-use headwater_topology::{self as topology, Part};
+use headwater_topology::{self as topology, FormatError, Part};
 
 use crate::error::{Result, ValueError};
 use crate::format::{Format, FormatSpec, JsonStyle, kafka, subject, write_json};
@@ -79,11 +79,9 @@ impl RecordReader {
 
     /// Deserializes a record's value, or its key without the window suffix, into column values. Returns an empty row if the bytes
     /// represent null.
-    pub fn read(&self, part: Part, bytes: &[u8]) -> Result<Row, String> {
+    pub fn read(&self, part: Part, bytes: &[u8]) -> Result<Row, FormatError> {
         let field = topology::Field { topic: &self.topic, part, headers: &[] };
-        if part == Part::Key { &self.key } else { &self.value }
-            .read(field, bytes)
-            .map_err(|error| error.to_string())
+        if part == Part::Key { &self.key } else { &self.value }.read(field, bytes)
     }
 }
 

@@ -38,7 +38,7 @@ pub(crate) struct RowReader {
 
 /// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the index of its message type. `None` for
 /// other formats.
-fn own_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<(Arc<WriterSchema>, usize)>, String> {
+fn own_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<(Arc<WriterSchema>, usize)>> {
     let derived =
         (spec.format == Format::ProtobufNoSr).then(|| derive_schema(spec, columns)).transpose()?.flatten();
     let Some(schema) = derived.as_ref().map(WriterSchema::new).transpose()? else { return Ok(None) };
@@ -50,7 +50,7 @@ impl RowReader {
         Ok(RowReader {
             spec: spec.clone(),
             record_type: spec.record_type(&columns),
-            own_schema: own_schema(spec, &columns).map_err(Error::new)?,
+            own_schema: own_schema(spec, &columns)?,
             host: host.clone(),
             wanted: Vec::new(),
             object_reader: None,
@@ -167,7 +167,7 @@ impl RowReader {
     fn read_json_with_schema(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
         let frame = Frame::read(id_header(field), bytes).ok();
         let schema = frame.map(|frame| self.host.schema(&subject(field.topic, field.part), frame.id));
-        let schema = schema.transpose().map_err(FormatError::Unavailable)?.flatten();
+        let schema = schema.transpose().map_err(|error| FormatError::Unavailable(error.message))?.flatten();
         let json = match schema.as_ref().map(|schema| &schema.0) {
             Some(Model::Json(schema)) => {
                 json_decimals::to_numbers(without_prefix(bytes), schema, &self.record_type)
@@ -184,7 +184,7 @@ impl RowReader {
         let schema = self
             .host
             .schema(&subject(field.topic, field.part), frame.id)
-            .map_err(FormatError::Unavailable)?;
+            .map_err(|error| FormatError::Unavailable(error.message))?;
         let schema =
             schema.ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
         let row = match &schema.0 {
@@ -240,20 +240,19 @@ impl RowWriter {
         subject: &str,
         host: &Arc<dyn Host>,
     ) -> Result<RowWriter> {
-        let (record_type, schema) =
-            (spec.record_type(columns), own_schema(spec, columns).map_err(Error::new)?);
+        let (record_type, schema) = (spec.record_type(columns), own_schema(spec, columns)?);
         let mut writer = RowWriter { spec: spec.clone(), record_type, schema, prefix: Vec::new() };
         if !spec.format.uses_registry() || columns.is_empty() {
             return Ok(writer);
         }
         let (id, schema) = choose_schema(spec, columns, subject, host)?;
-        let message = schema.message(spec.schema_name.as_deref()).map_err(Error::new)?;
+        let message = schema.message(spec.schema_name.as_deref())?;
         writer.prefix = match &message {
             Some((codec, _)) => codec.prefix(SchemaId::Id(id)),
             None => [&[0][..], &id.to_be_bytes()].concat(),
         };
         if spec.format == Format::JsonSr {
-            writer.record_type = renamed(&writer.record_type, &schema.to_type(None).map_err(Error::new)?);
+            writer.record_type = renamed(&writer.record_type, &schema.to_type(None)?);
         }
         writer.schema = Some((schema, message.map_or(0, |(_, id)| id)));
         Ok(writer)
@@ -303,19 +302,19 @@ fn choose_schema(
     host: &Arc<dyn Host>,
 ) -> Result<(i32, Arc<WriterSchema>)> {
     if let Some(id) = spec.schema_id {
-        let schema = host.schema(subject, SchemaId::Id(id)).map_err(Error::unavailable)?;
+        let schema = host.schema(subject, SchemaId::Id(id))?;
         return Ok((id, schema.ok_or_else(|| Error::new(format!("The registry has no schema {id}.")))?));
     }
-    if let Some((id, latest)) = host.latest_schema(subject).map_err(Error::unavailable)?
+    if let Some((id, latest)) = host.latest_schema(subject)?
         && let Ok(latest) = WriterSchema::new(&latest)
         && latest.format() == spec.format
         && latest.to_type(spec.schema_name.as_deref()).is_ok_and(|ty| holds(&ty, &spec.record_type(columns)))
     {
         return Ok((id, Arc::new(latest)));
     }
-    let derived = derive_schema(spec, columns).map_err(Error::new)?.expect("the format has schemas");
-    let id = host.register_schema(subject, &derived).map_err(Error::unavailable)?;
-    Ok((id, Arc::new(WriterSchema::new(&derived).map_err(Error::new)?)))
+    let derived = derive_schema(spec, columns)?.expect("the format has schemas");
+    let id = host.register_schema(subject, &derived)?;
+    Ok((id, Arc::new(WriterSchema::new(&derived)?)))
 }
 
 /// Whether values of the SQL type `ty` can be written with a schema whose type is `schema`.

@@ -82,7 +82,7 @@ impl Decoder {
             .timestamp
             .as_ref()
             .map(|reader| reader.read(key, has_row.then_some(&buffer[..]), record.timestamp));
-        let timestamp = timestamp.transpose().map_err(FormatError::Invalid)?.unwrap_or(record.timestamp);
+        let timestamp = timestamp.transpose()?.unwrap_or(record.timestamp);
         if has_row {
             self.builder.complete(
                 buffer,

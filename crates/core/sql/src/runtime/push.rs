@@ -15,7 +15,7 @@ use super::decoder::Decoder;
 use super::source::split_key;
 use super::topology::Builder;
 use super::{ResultRow, out_of_memory, report};
-use crate::error::{Error, Result};
+use crate::error::{Error, ErrorKind, Result};
 use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
 use crate::plan::Step;
@@ -67,7 +67,7 @@ fn failed(error: topology::Error) -> Error {
     if let topology::Error::Unavailable(reason) = error {
         Error::unavailable(reason)
     } else {
-        Error::new(error.to_string())
+        Error::from_cause(ErrorKind::Statement, error)
     }
 }
 
@@ -103,7 +103,7 @@ impl Push {
                 Formats { key: AnyFormat::new(Internal), value: AnyFormat::new(Internal) },
             ),
         );
-        let topology = builder.graph.build().map_err(|error| Error::new(error.to_string()))?;
+        let topology = builder.graph.build()?;
         let aggregates = select.pipeline.steps.iter().any(|step| matches!(step, Step::Aggregate(_)));
         let cache_bytes = if aggregates {
             select.cache_bytes.min(max_bytes / 4) / topology.subtopologies().len()
@@ -221,7 +221,7 @@ impl Push {
         self.tasks[task].take_unusable().into_iter().try_for_each(|unusable| self.report(unusable))?;
         for record in self.tasks[task].output() {
             if record.topic == RESULTS {
-                let mut values = read_row(record.value.unwrap_or_default()).map_err(Error::new)?;
+                let mut values = read_row(record.value.unwrap_or_default())?;
                 self.row_bytes += row_bytes(&values);
                 self.rows.push(ResultRow { tombstone: values.remove(0) == Value::Boolean(true), values });
             } else {

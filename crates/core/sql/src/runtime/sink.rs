@@ -7,7 +7,7 @@ use headwater_topology::{Bytes, Field, Format, FormatError, Header, Part, RawRec
 
 use super::source::is_null_key;
 use super::topology::TableStep;
-use crate::error::Result;
+use crate::error::{Result, ValueError};
 use crate::format::internal::max_size;
 use crate::host::Host;
 use crate::limits::MAX_KEY_BYTES;
@@ -38,12 +38,12 @@ impl WriteLimits {
         needs_key: false,
     };
 
-    pub(super) fn check_timestamp(&self, timestamp: i64, host: &dyn Host) -> Result<i64, String> {
+    pub(super) fn check_timestamp(&self, timestamp: i64, host: &dyn Host) -> Result<i64, ValueError> {
         let limit = self.max_ahead_ms;
         if limit < i64::MAX && timestamp > host.now_ms().saturating_add(limit) {
-            return Err(format!(
+            return Err(ValueError::limit(format!(
                 "The timestamp {timestamp} is more than {limit} ms ahead (message.timestamp.after.max.ms)."
-            ));
+            )));
         }
         Ok(timestamp)
     }
@@ -53,16 +53,16 @@ impl WriteLimits {
         result: RawRecord,
         headers: &[Header],
         host: &dyn Host,
-    ) -> Result<RawRecord, String> {
+    ) -> Result<RawRecord, ValueError> {
         let bytes = [&result.key, &result.value].into_iter().flatten().map(Vec::len).sum::<usize>()
             + header_bytes(headers);
         if bytes > self.sink_bytes {
-            return Err(format!(
+            return Err(ValueError::limit(format!(
                 "Its result has {bytes} bytes, but max.message.bytes and max.request.size allow {}.",
                 self.sink_bytes
-            ));
+            )));
         } else if self.needs_key && result.key.is_none() {
-            return Err("Its result has no key, but the sink topic is compacted.".to_owned());
+            return Err(ValueError::mismatch("Its result has no key, but the sink topic is compacted."));
         }
         self.check_timestamp(result.timestamp, host).map(|_| result)
     }
@@ -73,12 +73,12 @@ impl WriteLimits {
         key: &[Value],
         row: &[Value],
         headers: &[Header],
-    ) -> Result<(), String> {
+    ) -> Result<(), ValueError> {
         let key_bytes = max_size(key);
         if key_bytes > MAX_KEY_BYTES && *self != WriteLimits::NONE {
-            Err(format!("Its key has more than {MAX_KEY_BYTES} bytes."))
+            Err(ValueError::limit(format!("Its key has more than {MAX_KEY_BYTES} bytes.")))
         } else if key_bytes + max_size(row) + header_bytes(headers) > self.internal_bytes {
-            Err(format!("Its row has more than {} bytes.", self.internal_bytes))
+            Err(ValueError::limit(format!("Its row has more than {} bytes.", self.internal_bytes)))
         } else {
             Ok(())
         }
@@ -115,7 +115,7 @@ impl SinkWriter {
         (key, window): (&[Value], Option<Window>),
         row: Option<&[Value]>,
         timestamp: i64,
-    ) -> Result<RawRecord, String> {
+    ) -> Result<RawRecord, ValueError> {
         let timestamp =
             self.timestamp.as_ref().map_or(Ok(timestamp), |reader| reader.read(key, row, timestamp))?;
         let mut key = if is_null_key(key) { None } else { self.writer.write_part(Part::Key, key)? };
@@ -177,8 +177,8 @@ impl TableStore {
     }
 
     /// Serializes the values of the table's key columns into a state store key. The hash of that key determines the partition.
-    pub fn key(&self, columns: &[Value]) -> Result<Vec<u8>, String> {
-        self.spec.encode_key::<Row>(&columns.to_vec()).map_err(|error| error.to_string())
+    pub fn key(&self, columns: &[Value]) -> Result<Vec<u8>, headwater_topology::Error> {
+        self.spec.encode_key::<Row>(&columns.to_vec())
     }
 
     /// Converts a store entry to the corresponding record of the table's topic; `None` if WHERE or HAVING filters it out, or if the query
@@ -189,9 +189,9 @@ impl TableStore {
         window: Option<Window>,
         value: &[u8],
         timestamp: i64,
-    ) -> Result<Option<RawRecord>, String> {
-        let key = self.spec.decode_key::<Row>(key).map_err(|error| error.to_string())?;
-        let stored = self.spec.decode_value::<Row>(value).map_err(|error| error.to_string())?;
+    ) -> Result<Option<RawRecord>, headwater_topology::Error> {
+        let key = self.spec.decode_key::<Row>(key)?;
+        let stored = self.spec.decode_value::<Row>(value)?;
         let row = self.steps.iter().try_fold(stored, |row, step| step.apply((&key, window), &row));
         Ok(row.and_then(|row| self.sink.record((&key, window), Some(&row), timestamp).ok()))
     }

@@ -67,12 +67,12 @@ impl Plan {
                         record.timestamp = raw.timestamp;
                         out.emit(record)
                     }
-                    Err(reason) => out.refuse(&record, Cause::Unwritable, reason),
+                    Err(error) => out.refuse(&record, Cause::Unwritable, error.to_string()),
                 }
             });
             builder.graph.sink(&serialized, &AnyTopic::new(&target.topic, sink.formats()));
         }
-        let topology = builder.graph.build().map_err(|error| Error::new(error.to_string()))?;
+        let topology = builder.graph.build()?;
         let has_headers =
             target.columns.iter().any(|column| !matches!(column.role, ColumnRole::Key | ColumnRole::Value));
         // Let pull queries use the state store only if the filters and projections are deterministic, because they are reapplied to the
@@ -207,7 +207,7 @@ impl Builder {
             let (key, _) = split_key(record.key.as_ref(), is_windowed);
             match limits.check_internal(key, row(&record).unwrap_or_default(), record.headers.as_slice()) {
                 Ok(()) => out.emit(record),
-                Err(reason) => out.refuse(&record, Cause::Unwritable, reason),
+                Err(error) => out.refuse(&record, Cause::Unwritable, error.to_string()),
             }
         });
         with_formats(flow, None)
@@ -252,7 +252,7 @@ impl Builder {
             let value = row(record).filter(|row| !row.is_empty());
             let time =
                 reader.as_ref().map_or(Ok(record.timestamp), |it| it.read(key, value, record.timestamp));
-            time.and_then(|time| limits.check_timestamp(time, &*host)).map_err(FormatError::Invalid)
+            time.and_then(|time| limits.check_timestamp(time, &*host)).map_err(FormatError::from)
         };
         let stream = self.graph.stream_with_timestamps(&topic, Arc::new(read_timestamp));
         let builder = RowBuilder::new(pipeline);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_sql::{Host, evaluate, functions};
+use headwater_sql::{ErrorKind, Host, ValueError, ValueErrorKind, evaluate, functions};
 
 use crate::world::Registry;
 
@@ -15,7 +15,7 @@ fn every_example_has_its_result() {
     let wrong: Vec<_> = functions::all()
         .map(|function| (function.name, function.example, functions::run_example(function, &host())))
         .filter(|(name, (expression, expected), result)| {
-            !expression.contains(name) || result.as_deref() != Ok(*expected)
+            !expression.contains(name) || result.as_deref().ok() != Some(*expected)
         })
         .collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
@@ -122,4 +122,18 @@ fn the_reference_is_generated_from_the_rows() {
         std::fs::read_to_string(path).is_ok_and(|stored| stored == page),
         "{path} is stale: run this test with UPDATE=1"
     );
+}
+
+#[test]
+fn a_statement_error_keeps_the_value_error_that_caused_it() {
+    for (expression, kind) in [
+        ("1 / 0", ValueErrorKind::DivisionByZero),
+        ("REGEXP_EXTRACT('(', 'a')", ValueErrorKind::Argument),
+        ("PARSE_TIME('x', 'HH')", ValueErrorKind::Mismatch),
+    ] {
+        let error = evaluate(expression, &host()).expect_err("an invalid expression");
+        assert_eq!(error.kind, ErrorKind::Statement);
+        let cause = error.cause.expect("a cause");
+        assert_eq!(cause.downcast_ref().map(ValueError::kind), Some(kind), "{expression}");
+    }
 }

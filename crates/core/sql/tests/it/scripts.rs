@@ -142,10 +142,7 @@ impl Session {
                     &[],
                 )
                 .expect("a schema");
-                return Ok(vec![format!(
-                    "id {}",
-                    self.world.registry.add(words[0], None, &schema).map_err(Error::new)?
-                )]);
+                return Ok(vec![format!("id {}", self.world.registry.add(words[0], None, &schema)?)]);
             }
             "memory" => self.max_bytes = rest.parse().expect("a number"),
             "topics" => return Ok(self.world.queries[rest].driver.produced_topics()),

@@ -23,7 +23,7 @@ pub struct Registry {
 }
 
 impl Registry {
-    pub fn add(&self, subject: &str, id: Option<i32>, schema: &Schema) -> Result<i32, String> {
+    pub fn add(&self, subject: &str, id: Option<i32>, schema: &Schema) -> Result<i32, Error> {
         let mut schemas = self.schemas.lock().expect("not poisoned");
         let known =
             schemas.iter().find(|(_, (known, _))| known.canonical() == schema.canonical()).map(|(id, _)| *id);
@@ -52,17 +52,17 @@ impl Host for Registry {
         Ok(Box::new(MemoryFile(Vec::new())))
     }
 
-    fn schema(&self, _: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
+    fn schema(&self, _: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, Error> {
         let SchemaId::Id(id) = id else { return Ok(None) };
         Ok(self.schemas.lock().expect("not poisoned").get(&id).map(|(_, compiled)| compiled.clone()))
     }
 
-    fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, String> {
+    fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, Error> {
         let id = self.subjects.lock().expect("not poisoned").get(subject).copied();
         Ok(id.map(|id| (id, self.schemas.lock().expect("not poisoned")[&id].0.clone())))
     }
 
-    fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, String> {
+    fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, Error> {
         self.add(subject, None, schema)
     }
 
@@ -107,7 +107,7 @@ pub enum Outcome {
 }
 
 impl Topics for World {
-    fn key_placement(&self, _: &str) -> Result<KeyPlacement, String> {
+    fn key_placement(&self, _: &str) -> Result<KeyPlacement, Error> {
         Ok(KeyPlacement::Murmur2)
     }
 
@@ -115,15 +115,15 @@ impl Topics for World {
         "log"
     }
 
-    fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, String> {
+    fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, Error> {
         Ok(self.topics.get(topic).map(|topic| TopicInfo { partitions: topic.partitions.max(1), replicas: 1 }))
     }
 
-    fn names(&self) -> Result<Vec<String>, String> {
+    fn names(&self) -> Result<Vec<String>, Error> {
         Ok(self.topics.keys().cloned().collect())
     }
 
-    fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, String> {
+    fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, Error> {
         Ok(self.topics[topic].records.iter().take(count).cloned().collect())
     }
 }
@@ -146,8 +146,7 @@ impl World {
             Planned::Nothing(message) => Ok(Outcome::Message(message)),
             Planned::Select(select) => Ok(Outcome::Select(select)),
             Planned::Insert(insert) => {
-                let (key, value) =
-                    RecordWriter::new(&insert.source, &self.host)?.write(&insert.row).map_err(Error::new)?;
+                let (key, value) = RecordWriter::new(&insert.source, &self.host)?.write(&insert.row)?;
                 let record =
                     RawRecord { key, value, timestamp: insert.timestamp.unwrap_or(0), headers: Vec::new() };
                 self.produce(&insert.source.topic, record).map(|()| Outcome::Message(String::new()))
@@ -160,7 +159,7 @@ impl World {
                     }),
                 );
                 for (subject, schema) in &schemas {
-                    self.registry.add(subject, None, schema).map_err(Error::new)?;
+                    self.registry.add(subject, None, schema)?;
                 }
                 // Round-trip the command through JSON, so that every test query runs from its persisted form.
                 self.apply(&serde_json::to_string(&command).expect("a command is JSON"))?;

@@ -18,7 +18,7 @@ impl Logged {
     fn append(&mut self, record: Record) -> Result<(), String> {
         let outcome = self.state.apply(&record.key, record.value.as_deref(), 0);
         self.log.push(record);
-        outcome
+        outcome.map_err(|error| error.to_string())
     }
 
     fn write<T>(&mut self, decide: impl FnOnce(&Registry) -> Result<Decision<T>, Error>) -> Result<T, Error> {

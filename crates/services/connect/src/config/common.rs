@@ -8,7 +8,8 @@
 use std::time::Duration;
 
 use headwater_connect_data::{
-    ConfigDef, Declaration, ErrorTolerance, Properties, Setting, Validator, choices, settings,
+    ConfigDef, ConnectError, Declaration, ErrorTolerance, Properties, Result, Setting, Validator, choices,
+    settings,
 };
 use headwater_connector_api::Plugin;
 
@@ -172,22 +173,22 @@ fn count(setting: Setting, alias: &str) -> Setting {
     if alias == "default" { setting.required() } else { setting.low() }
 }
 
-fn check_name(name: &str) -> Result<(), String> {
+fn check_name(name: &str) -> Result<()> {
     let illegal: Vec<_> =
         name.chars().filter(|it| it.is_control()).map(|it| (it as u32).to_string()).collect();
     match (name.is_empty(), illegal.is_empty()) {
-        (true, _) => Err("String may not be empty".to_owned()),
-        (_, false) => Err(format!(
+        (true, _) => Err(ConnectError::config("String may not be empty")),
+        (_, false) => Err(ConnectError::config(format!(
             "String may not contain control sequences but had the following ASCII chars: {}",
             illegal.join(", ")
-        )),
+        ))),
         _ => Ok(()),
     }
 }
 
-fn check_count(count: &str) -> Result<(), String> {
+fn check_count(count: &str) -> Result<()> {
     match count.parse() {
         Ok(-1 | 1..) => Ok(()),
-        _ => Err("Value must be positive, or -1 to use the broker's default".to_owned()),
+        _ => Err(ConnectError::config("Value must be positive, or -1 to use the broker's default")),
     }
 }

@@ -32,7 +32,7 @@ pub(crate) struct ConnectorConfig {
 impl ConnectorConfig {
     /// Resolves config variables and validates the connector's settings. The error lists every problem, with secrets redacted.
     pub(crate) fn read(worker: &WorkerConfig, raw: &Properties) -> Result<Self> {
-        validation::Validation::without_io(worker, raw).map_err(ConnectError::config)?.into_config()
+        validation::Validation::without_io(worker, raw)?.into_config()
     }
 
     pub(crate) fn name(&self) -> &str {

@@ -29,16 +29,18 @@ pub(crate) struct Validation {
 impl Validation {
     /// Validates without network access; it reads only config provider files and key stores. Fails if `connector.class` is missing or
     /// unknown.
-    pub(crate) fn without_io(worker: &WorkerConfig, raw: &Properties) -> Result<Self, String> {
+    pub(crate) fn without_io(worker: &WorkerConfig, raw: &Properties) -> Result<Self, ConnectError> {
         let (mut resolved, problems) = variables::resolve(worker, raw);
         let class = resolved.get("connector.class").ok_or_else(|| {
             // List only the setting names in this error. Kafka's message includes the values, which can expose passwords.
-            format!(
+            ConnectError::config(format!(
                 "Connector config {{{}}} contains no connector type",
                 Vec::from_iter(raw.keys().cloned()).join(", ")
-            )
+            ))
         })?;
-        let hide = |message: String| Secrets::of(&ConfigDef::new(), raw, &resolved).scrub(&message);
+        let hide = |error: ConnectError| {
+            ConnectError::config(Secrets::of(&ConfigDef::new(), raw, &resolved).scrub(error.message()))
+        };
         let plugin = worker.plugin(class).map_err(hide)?;
         if let Some(converter) = plugin.connector().default_converter() {
             for part in Part::ALL {

@@ -7,7 +7,7 @@
 use std::path::Path;
 
 use headwater_client::config::{properties, providers};
-use headwater_connect_data::Properties;
+use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Problem;
 
 use crate::settings::{Mode, WorkerConfig};
@@ -21,13 +21,13 @@ pub(crate) fn resolve(worker: &WorkerConfig, raw: &Properties) -> (Properties, V
     for (name, value) in &mut resolved {
         match resolve_one(worker, name, value).and_then(|value| check_client_file(worker, name, value)) {
             Ok(text) => *value = text,
-            Err(message) => problems.push(Problem::error(name, message)),
+            Err(error) => problems.push(Problem::error(name, error.message())),
         }
     }
     (resolved, problems)
 }
 
-fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String, String> {
+fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String> {
     if !value.contains("${") {
         return Ok(value.to_owned());
     }
@@ -37,8 +37,9 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String,
     // Resolve the value under the fixed name `value`, so that a connector's setting named like `config.providers` cannot configure a
     // config provider.
     texts.insert("value".to_owned(), value);
-    let about = |message: &str| message.replacen("value", name, 1);
-    let (mut resolved, unresolved) = providers::resolve(&texts).map_err(|error| about(&error.0))?;
+    let about = |message: &str| ConnectError::config(message.replacen("value", name, 1));
+    let (mut resolved, unresolved) =
+        providers::resolve(&texts).map_err(|error| about(&error.0).with_source(error))?;
     match unresolved.first() {
         // When Connect runs as a hosted service, reject an unresolved config provider variable. Otherwise leave it in place, as Kafka
         // does.
@@ -64,7 +65,7 @@ pub(crate) fn provider_settings(worker: &WorkerConfig) -> Properties {
 
 /// Checks that the config variables in a value are allowed, and returns the value with their paths resolved. It parses variables the same
 /// way as `providers::resolve`.
-fn check_variables(worker: &WorkerConfig, providers: &Properties, value: &str) -> Result<String, String> {
+fn check_variables(worker: &WorkerConfig, providers: &Properties, value: &str) -> Result<String> {
     let (mut checked, mut rest) = (String::new(), value);
     while let Some((before, (variable, after))) =
         rest.split_once("${").and_then(|(before, it)| Some((before, it.split_once('}')?)))
@@ -91,28 +92,29 @@ fn check_variables(worker: &WorkerConfig, providers: &Properties, value: &str) -
     Ok(checked + rest)
 }
 
-fn allowed(worker: &WorkerConfig, path: &str) -> Result<String, String> {
-    let real = worker.files.resolve(Path::new(path)).map_err(|error| error.to_string())?;
+fn allowed(worker: &WorkerConfig, path: &str) -> Result<String> {
+    let real = worker.files.resolve(Path::new(path))?;
     // Reject a path with a colon or a closing brace, which would end the path early when the config variable is parsed again.
     let text = real.to_str().filter(|text| !text.contains([':', '}']));
-    text.map(str::to_owned)
-        .ok_or_else(|| format!("The path {path} cannot be used: it has a colon or a brace."))
+    text.map(str::to_owned).ok_or_else(|| {
+        ConnectError::config(format!("The path {path} cannot be used: it has a colon or a brace."))
+    })
 }
 
-fn check_environment(worker: &WorkerConfig, name: &str) -> Result<(), String> {
+fn check_environment(worker: &WorkerConfig, name: &str) -> Result<()> {
     let matches =
         |rule: &String| rule.strip_suffix('*').map_or(rule == name, |prefix| name.starts_with(prefix));
     match worker.settings.list("allowed.variables").iter().any(matches) {
         true => Ok(()),
-        false => Err(format!(
+        false => Err(ConnectError::config(format!(
             "The environment variable {name} is not allowed. Add it to headwater.connect.allowed.variables."
-        )),
+        ))),
     }
 }
 
 /// Applies the worker's file access restrictions to a Kafka client or converter setting, because those clients open the files that their
 /// settings name.
-fn check_client_file(worker: &WorkerConfig, name: &str, value: String) -> Result<String, String> {
+fn check_client_file(worker: &WorkerConfig, name: &str, value: String) -> Result<String> {
     let is_of_client = name.contains(".override.") || name.contains(".converter.");
     if !worker.is_restricted() || !is_of_client || value.trim().is_empty() {
         return Ok(value);
@@ -124,7 +126,9 @@ fn check_client_file(worker: &WorkerConfig, name: &str, value: String) -> Result
     // another endpoint.
     let is_file_url = value.trim().to_ascii_lowercase().starts_with("file:");
     if name.contains(PROVIDERS) || name.contains(".sasl.oauthbearer.") || is_file_url {
-        return Err(format!("The setting {name} is allowed only in a worker that runs from a worker file."));
+        return Err(ConnectError::config(format!(
+            "The setting {name} is allowed only in a worker that runs from a worker file."
+        )));
     }
     Ok(value)
 }

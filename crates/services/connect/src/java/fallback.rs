@@ -170,7 +170,7 @@ pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<
     rest.extend(Part::ALL.map(|part| (part.setting().to_owned(), STRING_CONVERTER.to_owned())));
     let mut validation = match Validation::without_io(worker, &rest) {
         Ok(validation) => validation,
-        Err(message) => return vec![message],
+        Err(error) => return vec![error.to_string()],
     };
     // Skip the connection check if a class that exists only in Java was omitted from the settings being validated. It could be a
     // credentials provider, without which the check would connect as another user.

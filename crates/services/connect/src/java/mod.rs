@@ -2,6 +2,7 @@
 //!
 //! | File | Job |
 //! | --- | --- |
+//! | `error.rs` | why it has failed or is unavailable |
 //! | `fallback.rs` | the features for which a native connector runs there, and the refusals that still apply |
 //! | `process.rs` | one run of the JVM: its files, its password, its log, its end |
 //! | `settings.rs` | its worker file and class path |
@@ -10,6 +11,7 @@
 //! The Java worker has its own group, config topic and status topic, and shares the offsets topic. Only the leader of the native workers
 //! starts one, because Java workers must forward requests to each other, which fails between loopback addresses on different machines.
 
+mod error;
 pub(crate) mod fallback;
 mod process;
 mod settings;
@@ -33,6 +35,7 @@ use crate::converters::{self, Class, Part};
 use crate::settings::WorkerConfig;
 use crate::store::{self, State, Table};
 use crate::worker::{Assignment, Worker};
+use error::{RunError, Unavailable};
 use process::{Endpoint, Process};
 pub(crate) use settings::{class_path, is_enabled};
 
@@ -156,7 +159,7 @@ pub(crate) struct JavaWorker {
     loopback: Peers,
     names: OnceCell<Table<JavaConfigs>>,
     /// The Java worker's REST endpoint, or the reason why it is unavailable.
-    endpoint: watch::Sender<Result<Endpoint, String>>,
+    endpoint: watch::Sender<Result<Endpoint, Unavailable>>,
 }
 
 impl JavaWorker {
@@ -167,7 +170,7 @@ impl JavaWorker {
             context,
             loopback,
             names: OnceCell::new(),
-            endpoint: watch::Sender::new(Err("It is starting.".to_owned())),
+            endpoint: watch::Sender::new(Err(Unavailable::Starting)),
         }
     }
 
@@ -216,7 +219,7 @@ impl JavaWorker {
         call: Call<'_>,
         waits: bool,
     ) -> Result<Response<Bytes>, HttpError> {
-        let unavailable = |cause: &str| {
+        let unavailable = |cause: &Unavailable| {
             HttpError::new(
                 StatusCode::SERVICE_UNAVAILABLE,
                 format!("The Java worker is not available. {cause}"),
@@ -229,7 +232,7 @@ impl JavaWorker {
             let (state, leader) =
                 (endpoint.borrow_and_update().clone(), other_leader(worker, &assignment.borrow_and_update()));
             let cause = match (leader, state) {
-                (Some(_), _) if call.is_forwarded() => "The leader is changing.".to_owned(),
+                (Some(_), _) if call.is_forwarded() => Unavailable::LeaderChanging,
                 (Some(url), _) => return call.forward(self.context.peers(), &url).await,
                 (None, Ok(child)) => return self.send_to(&child, &call).await,
                 (None, Err(cause)) => cause,
@@ -265,10 +268,12 @@ impl JavaWorker {
             let started = Instant::now();
             let Err(cause) = self.run_once(worker, initial, stop).await else { continue };
             let delay = delays.after_run(started.elapsed());
-            tracing::error!(cause, delay_s = delay.as_secs(), "the Java worker has failed; restarting it");
-            self.endpoint.send_modify(|state| {
-                *state = Err(format!("{cause} It is being restarted; the log has its output."))
-            });
+            tracing::error!(
+                cause = cause.to_string(),
+                delay_s = delay.as_secs(),
+                "the Java worker has failed; restarting it"
+            );
+            self.endpoint.send_modify(|state| *state = Err(Unavailable::Restarting(cause.into())));
             stop.run_until_cancelled(sleep(delay)).await;
         }
     }
@@ -279,14 +284,13 @@ impl JavaWorker {
         worker: &Worker,
         initial: &[NewConnector],
         stop: &CancellationToken,
-    ) -> Result<(), String> {
+    ) -> Result<(), RunError> {
         let Some(cluster) = stop.run_until_cancelled(worker.admin.describe_cluster()).await else {
             return Ok(());
         };
-        let brokers = cluster.map_err(|error| format!("No broker responds: {error:#}."))?.brokers.len();
+        let brokers = cluster.map_err(RunError::NoBroker)?.brokers.len();
         let file = settings::worker_file(&worker.config, self.context.client_properties(), brokers);
-        let mut process = Process::spawn(&worker.config, file, initial)
-            .map_err(|error| format!("It cannot be started: {error}."))?;
+        let mut process = Process::spawn(&worker.config, file, initial).map_err(RunError::Spawn)?;
         let (child, mut assignment) = (process.endpoint.clone(), worker.assignment.subscribe());
         let serve = async {
             let health =
@@ -306,7 +310,7 @@ impl JavaWorker {
             () = stop.cancelled() => {}
             () = serve => {}
         }
-        self.endpoint.send_modify(|state| *state = Err("It is starting.".to_owned()));
+        self.endpoint.send_modify(|state| *state = Err(Unavailable::Starting));
         process.stop().await;
         Ok(())
     }

@@ -16,6 +16,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 
+use super::error::RunError;
 use crate::connector_file::NewConnector;
 use crate::settings::{Mode, WorkerConfig};
 
@@ -106,13 +107,11 @@ impl Process {
     }
 
     /// Waits for the JVM's end, and says how it ended.
-    pub(super) async fn ended(&mut self) -> String {
+    pub(super) async fn ended(&mut self) -> RunError {
         match self.child.wait().await {
-            Ok(status) if status.code() == Some(127) => {
-                "The command java was not found (headwater.connect.java.command).".to_owned()
-            }
-            Ok(status) => format!("It has ended with {status}."),
-            Err(error) => format!("It is lost: {error}."),
+            Ok(status) if status.code() == Some(127) => RunError::CommandNotFound,
+            Ok(status) => RunError::Exited(status),
+            Err(error) => RunError::Wait(error),
         }
     }
 

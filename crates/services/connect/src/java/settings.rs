@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use headwater_client::config::properties;
-use headwater_connect_data::Properties;
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 
 use crate::config::ROLES;
 use crate::config::variables::provider_settings;
@@ -51,13 +51,13 @@ pub(super) fn own_name(config: &WorkerConfig, setting: &str) -> String {
 /// they can read and write any file.
 ///
 /// # Errors
-/// A sentence that names the setting.
-pub(crate) fn class_path(config: &WorkerConfig) -> Result<Vec<PathBuf>, String> {
+/// A configuration error that names the setting.
+pub(crate) fn class_path(config: &WorkerConfig) -> Result<Vec<PathBuf>> {
     let directory = config.text("kafka.libs");
-    let about = |cause: String| format!("headwater.connect.kafka.libs={directory}: {cause}");
+    let about = |error: ConnectError| error.context(format_args!("headwater.connect.kafka.libs={directory}"));
     let entries = std::path::absolute(directory)
         .and_then(std::fs::read_dir)
-        .map_err(|error| about(error.to_string()))?;
+        .map_err(|error| about(ConnectError::from_source(ErrorKind::Config, error)))?;
     let is_named = |jar: &PathBuf, prefix: &str| {
         jar.file_name().is_some_and(|name| name.to_string_lossy().starts_with(prefix))
     };
@@ -65,9 +65,9 @@ pub(crate) fn class_path(config: &WorkerConfig) -> Result<Vec<PathBuf>, String> 
     jars.retain(|jar| jar.extension().is_some_and(|it| it == "jar") && !is_named(jar, "connect-file-"));
     jars.sort();
     match REQUIRED_JARS.iter().find(|prefix| !jars.iter().any(|jar| is_named(jar, prefix))) {
-        Some(prefix) => {
-            Err(about(format!("there is no {prefix}*.jar. Name the libs directory of Apache Kafka")))
-        }
+        Some(prefix) => Err(about(ConnectError::config(format!(
+            "there is no {prefix}*.jar. Name the libs directory of Apache Kafka"
+        )))),
         None => Ok(jars),
     }
 }

@@ -33,7 +33,7 @@ pub(super) async fn health(instance: State) -> impl IntoResponse {
         (StatusCode::SERVICE_UNAVAILABLE, "starting", format!("Worker is still starting up. {cause}"))
     };
     let (code, status, message) = match instance.current().map(|worker| worker.assignment.borrow().clone()) {
-        Err(cause) if instance.is_started() => starting(&cause),
+        Err(cause) if instance.is_started() => starting(&cause.to_string()),
         Ok(assignment) if !assignment.is_member => match assignment.refusal {
             Some(refusal) => (StatusCode::INTERNAL_SERVER_ERROR, "unhealthy", refusal),
             None => starting("It is joining its group."),

@@ -48,7 +48,7 @@ pub(super) async fn route(
     };
     let (parts, body) = request.into_parts();
     // No size limit is needed here, because the service host has already read the body within its own limit.
-    let body = to_bytes(body, usize::MAX).await.map_err(|error| bad_request(error.to_string()))?;
+    let body = to_bytes(body, usize::MAX).await.map_err(bad_request)?;
     let routing =
         Routing { instance: &instance, java, worker: instance.opened().await?, parts, body, parameters };
     let name = names.iter().next().map_or("", |(_, name)| name);

@@ -147,6 +147,6 @@ fn not_found(message: impl Into<String>) -> HttpError {
     HttpError::new(StatusCode::NOT_FOUND, message)
 }
 
-fn bad_request(message: impl Into<String>) -> HttpError {
-    HttpError::new(StatusCode::BAD_REQUEST, message)
+fn bad_request(reason: impl ToString) -> HttpError {
+    HttpError::new(StatusCode::BAD_REQUEST, reason.to_string())
 }

@@ -200,28 +200,30 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let parse = |PartitionOffset { offset, partition }: &PartitionOffset| {
         let Some(SinkPartition { kafka_partition, kafka_topic: topic }) = from_object(partition) else {
-            return Err("The partition for a sink connector offset must contain the keys 'kafka_topic' and 'kafka_partition'".to_owned());
+            return Err(bad_request(
+                "The partition for a sink connector offset must contain the keys 'kafka_topic' and 'kafka_partition'",
+            ));
         };
         let malformed = |what: &str, title: &str, value: &str| {
-            format!(
+            bad_request(format!(
                 "Failed to parse the following Kafka {what} value in the provided offsets: '{value}'. {title} values for sink connectors need to be integers."
-            )
+            ))
         };
         let index = text(&kafka_partition);
         let partition =
             PartitionIndex(index.parse().map_err(|_| malformed("partition", "Partition", &index))?);
-        let offset =
-            match from_object(offset).map(|it: SinkOffset| text(&it.kafka_offset)) {
-                Some(number) => Some(number.parse().map_err(|_| malformed("offset", "Offset", &number))?),
-                None if offset.is_null() => None,
-                None => return Err(
-                    "The offset for a sink connector should either be null or contain the key 'kafka_offset'"
-                        .to_owned(),
-                ),
-            };
+        let offset = match from_object(offset).map(|it: SinkOffset| text(&it.kafka_offset)) {
+            Some(number) => Some(number.parse().map_err(|_| malformed("offset", "Offset", &number))?),
+            None if offset.is_null() => None,
+            None => {
+                return Err(bad_request(
+                    "The offset for a sink connector should either be null or contain the key 'kafka_offset'",
+                ));
+            }
+        };
         Ok((TopicPartition { topic, partition }, offset))
     };
-    changes.iter().map(parse).collect::<Result<_, String>>().map_err(bad_request)
+    changes.iter().map(parse).collect()
 }
 
 /// Measures a sink connector's consumer lag, in records; `None` for a source connector, or if the brokers do not respond.

@@ -52,8 +52,7 @@ pub(super) async fn serve(
     if task.state() != RunState::Running || stored.config != stored.applied_config {
         return Err(not_running());
     }
-    let connector = ConnectorConfig::read(&worker.config, &stored.config)
-        .map_err(|error| bad_request(error.message()))?;
+    let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(bad_request)?;
     let repair = parameters.flag("repair") == Some(true);
     if repair && matches!(connector.plugin, Plugin::Sink(_)) {
         return Err(bad_request(

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use headwater_client::shared::{LogEntry, TopicLogBuilder};
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_connector_api::{Fields, SourceOffsets};
 use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
@@ -57,7 +57,7 @@ impl OffsetStore {
     }
 
     pub(crate) fn in_file(path: PathBuf) -> Result<Self> {
-        let entries = offset_file::load(&path).map_err(|error| file_error(&path, &error))?;
+        let entries = offset_file::load(&path).map_err(|error| file_error(&path, error))?;
         let table = Table::in_memory();
         entries.iter().for_each(|(key, value)| super::apply(&table.state, key, Some(value)));
         Ok(Self { table: table.into(), topic: None, file: Some(Arc::new(Mutex::new((path, entries)))) })
@@ -115,16 +115,17 @@ impl OffsetStore {
                         None => all.remove(&key),
                     };
                 }
-                offset_file::save(path, all).map_err(|error| file_error(path, &error))
+                offset_file::save(path, all).map_err(|error| file_error(path, error))
             });
-            save.await.map_err(|error| ConnectError::fatal(error.to_string()))??;
+            save.await.map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error))??;
         }
         table.write(entries).await.map_err(connect_error)
     }
 }
 
-fn file_error(path: &std::path::Path, error: &std::io::Error) -> ConnectError {
+fn file_error(path: &std::path::Path, error: std::io::Error) -> ConnectError {
     ConnectError::fatal(format!("The offsets file {} cannot be used: {error}", path.display()))
+        .with_source(error)
 }
 
 /// The offsets of one connector: in the worker's store, and possibly in a topic of its own, which takes precedence.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use headwater_client::admin::TransactionState;
 use headwater_client::shared::{SharedAdmin, TopicLogBuilder};
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use tokio::time::sleep;
 
 use super::Table;
@@ -31,7 +31,7 @@ pub(crate) async fn prepare_offsets(store: &Arc<OffsetStore>, admin: &SharedAdmi
         }
     };
     tokio::select! {
-        outcome = read => outcome.map_err(|error| ConnectError::fatal(error.to_string()))?,
+        outcome = read => outcome.map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error))?,
         () = exists => Ok(()),
     }
 }

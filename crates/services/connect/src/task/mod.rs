@@ -225,7 +225,8 @@ impl Attempt<'_> {
         }
         Err(ConnectError::fatal(format!(
             "Tolerance exceeded in error handler: {record} failed in stage {stage} ({class}): {error}"
-        )))
+        ))
+        .with_source(error.clone()))
     }
 }
 

@@ -10,7 +10,7 @@ use headwater_client::messages::fetch_request::{FetchPartition, FetchRequest, Fe
 use headwater_client::messages::fetch_response::PartitionData;
 use headwater_client::{Admin, Target, Uuid};
 use headwater_records::control::ControlType;
-use headwater_records::{BatchError, BatchHeader, BatchView, Scratch, batches};
+use headwater_records::{BatchError, BatchHeader, BatchView, RecordsError, Scratch, batches};
 
 use crate::api::{ApiError, TransactionOutcome};
 use crate::error::Result;
@@ -21,6 +21,15 @@ const MAX_BATCH_BYTES: usize = 64 << 20;
 /// How long a fetch is repeated while the broker downloads its records from remote storage.
 const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_INTERVAL: Duration = Duration::from_millis(50);
+
+/// Why the records of a fetched batch cannot be read.
+#[derive(Debug, thiserror::Error)]
+enum DamagedBatch {
+    #[error(transparent)]
+    Checksum(#[from] BatchError),
+    #[error(transparent)]
+    Records(#[from] RecordsError),
+}
 
 /// A partition to fetch from.
 #[derive(Clone)]
@@ -285,7 +294,7 @@ impl Chunk {
         transaction: Option<TransactionOutcome>,
         keep: &Range<i64>,
         (scratch, space): (&mut Scratch, &mut Vec<u8>),
-    ) -> std::result::Result<bool, Box<dyn std::error::Error>> {
+    ) -> std::result::Result<bool, DamagedBatch> {
         batch.verify_crc()?;
         self.batch = Some(*batch.header());
         let (is_marker, mut is_abort) = (batch.is_control(), false);

@@ -8,7 +8,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use headwater_schema::{Frame, KEY_ID_HEADER, RecordCodec, SchemaId, SchemaType, VALUE_ID_HEADER};
+use headwater_schema::{
+    Frame, KEY_ID_HEADER, RecordCodec, RecordError, SchemaId, SchemaType, VALUE_ID_HEADER,
+};
 use headwater_serdes::{Part, topic_subject};
 use serde::de::IgnoredAny;
 use serde::{Serialize, Serializer};
@@ -160,7 +162,7 @@ impl Decoder {
             _ if self.topic == group_records::TOPIC => {
                 group_records::to_json(part, stored.key.unwrap_or_default(), data)
                     .map(|json| Decoded::new(Format::GroupRecord, json.to_string()))
-                    .map_err(|error| error.to_string())
+                    .map_err(FormatError::GroupRecord)
             }
             _ if header.is_some() => self.by_schema(self.subject(part, stored), header, data),
             // Fall back to format detection unless the data has a valid schema id prefix. Exclude id 0: ids begin at 1, and a serialized
@@ -173,7 +175,7 @@ impl Decoder {
                 outcome => outcome,
             },
         };
-        outcome.unwrap_or_else(|error| Decoded { error: Some(error), ..detected() })
+        outcome.unwrap_or_else(|error| Decoded { error: Some(error.to_string()), ..detected() })
     }
 
     fn subject(&self, part: Part, stored: Stored<'_>) -> String {
@@ -181,19 +183,18 @@ impl Decoder {
     }
 
     fn by_schema(&mut self, subject: String, header: Option<&[u8]>, data: &[u8]) -> Conversion<'static> {
-        let frame = Frame::read(header, data).map_err(|error| error.to_string())?;
+        let frame = Frame::read(header, data).map_err(FormatError::Frame)?;
         let id = if let SchemaId::Id(id) = frame.id { Some(id) } else { None };
-        let about = |cause: &str| match frame.id {
-            SchemaId::Id(id) => format!("Schema {id}: {cause}"),
-            SchemaId::Guid(guid) => format!("Schema {}: {cause}", hex(&guid)),
-        };
+        let mismatch = |cause| FormatError::SchemaMismatch { id: frame.id, cause: Box::new(cause) };
         let key = (subject, frame.id);
         self.look_up(&key);
-        let schema = self.schemas.get(&key).ok_or_else(|| about("one scan looks up no more schemas."))?;
-        let KnownSchema { codec, usage } = schema.as_ref().map_err(|error| about(&error.message))?;
-        let (codec, record) = codec.open(&frame).map_err(|error| about(&error.to_string()))?;
+        let schema = self.schemas.get(&key).ok_or(FormatError::TooManySchemas { id: frame.id })?;
+        let KnownSchema { codec, usage } = schema
+            .as_ref()
+            .map_err(|error| FormatError::SchemaLookup { id: frame.id, cause: Box::new(error.clone()) })?;
+        let (codec, record) = codec.open(&frame).map_err(mismatch)?;
         let mut text = String::new();
-        codec.to_json(record, &mut text).map_err(|error| about(&error.to_string()))?;
+        codec.to_json(record, &mut text).map_err(mismatch)?;
         let (subject, version) = usage.clone().unzip();
         let format = match codec.kind() {
             SchemaType::Avro => Format::Avro,
@@ -228,7 +229,43 @@ impl Decoder {
     }
 }
 
-type Conversion<'a> = std::result::Result<Decoded<'a>, String>;
+/// Why a key or value cannot be decoded in a format.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum FormatError {
+    #[error("This is not JSON: {cause}.")]
+    NotJson { cause: serde_json::Error },
+    #[error("This is not JSON: {cause}.")]
+    JsonNotUtf8 { cause: std::str::Utf8Error },
+    #[error("An integer has 4 or 8 bytes, and this has {bytes}.")]
+    IntegerSize { bytes: usize },
+    #[error("MessagePack is decoded up to {MAX_MSGPACK_BYTES} bytes.")]
+    MsgpackTooLarge,
+    #[error("This is not MessagePack: {cause}.")]
+    NotMsgpack { cause: rmpv::decode::Error },
+    #[error("This is not MessagePack: {bytes} bytes follow the value.")]
+    MsgpackTrailingBytes { bytes: usize },
+    #[error(transparent)]
+    GroupRecord(headwater_protocol::FrameError),
+    #[error(transparent)]
+    Frame(RecordError),
+    #[error(transparent)]
+    MsgpackToJson(serde_json::Error),
+    #[error("Schema {}: one scan looks up no more schemas.", id_text(.id))]
+    TooManySchemas { id: SchemaId },
+    #[error("Schema {}: {}", id_text(.id), .cause.message)]
+    SchemaLookup { id: SchemaId, cause: Box<ApiError> },
+    #[error("Schema {}: {cause}", id_text(.id))]
+    SchemaMismatch { id: SchemaId, cause: Box<RecordError> },
+}
+
+fn id_text(id: &SchemaId) -> String {
+    match id {
+        SchemaId::Id(id) => id.to_string(),
+        SchemaId::Guid(guid) => hex(guid),
+    }
+}
+
+type Conversion<'a> = std::result::Result<Decoded<'a>, FormatError>;
 
 /// Returns the bytes as text if they are valid UTF-8 with few control characters. UTF-8 validity alone is not enough, because many small
 /// binary integers are valid UTF-8 too.
@@ -237,12 +274,12 @@ pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
     str::from_utf8(bytes).ok().filter(|text| !text.starts_with('\0') && controls * 8 < bytes.len().max(1))
 }
 
-pub(super) fn check_json(text: &str) -> std::result::Result<(), String> {
-    serde_json::from_str::<IgnoredAny>(text).map(drop).map_err(|error| format!("This is not JSON: {error}."))
+pub(super) fn check_json(text: &str) -> std::result::Result<(), FormatError> {
+    serde_json::from_str::<IgnoredAny>(text).map(drop).map_err(|cause| FormatError::NotJson { cause })
 }
 
 fn json(bytes: &[u8]) -> Conversion<'_> {
-    let text = str::from_utf8(bytes).map_err(|error| format!("This is not JSON: {error}."))?;
+    let text = str::from_utf8(bytes).map_err(|cause| FormatError::JsonNotUtf8 { cause })?;
     check_json(text).map(|()| Decoded::new(Format::Json, text))
 }
 
@@ -251,7 +288,7 @@ fn integer(bytes: &[u8]) -> Conversion<'static> {
         .try_into()
         .map(i64::from_be_bytes)
         .or_else(|_| bytes.try_into().map(|it| i32::from_be_bytes(it).into()));
-    let number = number.map_err(|_| format!("An integer has 4 or 8 bytes, and this has {}.", bytes.len()))?;
+    let number = number.map_err(|_| FormatError::IntegerSize { bytes: bytes.len() })?;
     Ok(Decoded::new(Format::Integer, number.to_string()))
 }
 
@@ -260,14 +297,14 @@ fn is_msgpack_container(bytes: &[u8]) -> bool {
     matches!(bytes, [0x80..=0x9f | 0xdc..=0xdf, _, ..])
 }
 
-pub(super) fn read_msgpack(mut bytes: &[u8]) -> std::result::Result<rmpv::Value, String> {
+pub(super) fn read_msgpack(mut bytes: &[u8]) -> std::result::Result<rmpv::Value, FormatError> {
     if bytes.len() > MAX_MSGPACK_BYTES {
-        return Err(format!("MessagePack is decoded up to {MAX_MSGPACK_BYTES} bytes."));
+        return Err(FormatError::MsgpackTooLarge);
     }
     let value = rmpv::decode::read_value_with_max_depth(&mut bytes, MAX_MSGPACK_DEPTH);
-    let value = value.map_err(|error| format!("This is not MessagePack: {error}."))?;
+    let value = value.map_err(|cause| FormatError::NotMsgpack { cause })?;
     if !bytes.is_empty() {
-        return Err(format!("This is not MessagePack: {} bytes follow the value.", bytes.len()));
+        return Err(FormatError::MsgpackTrailingBytes { bytes: bytes.len() });
     }
     Ok(value)
 }
@@ -276,7 +313,7 @@ fn msgpack(bytes: &[u8]) -> Conversion<'static> {
     let value = read_msgpack(bytes)?;
     Ok(Decoded::new(
         Format::Msgpack,
-        serde_json::to_string(&AsJson(&value)).map_err(|error| error.to_string())?,
+        serde_json::to_string(&AsJson(&value)).map_err(FormatError::MsgpackToJson)?,
     ))
 }
 

@@ -1,6 +1,7 @@
 //! Encodes the keys, values and headers of the produce form.
 
 use std::collections::HashMap;
+use std::num::ParseIntError;
 use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -8,7 +9,7 @@ use headwater_schema::{Frame, RecordCodec, RecordError, SchemaId};
 use serde_json::Value as Json;
 use serde_json::value::RawValue;
 
-use super::format::{AsJson, check_json, msgpack_key, read_msgpack};
+use super::format::{AsJson, FormatError, check_json, msgpack_key, read_msgpack};
 use crate::api::{ApiError, Input};
 use crate::error::Result;
 use crate::registry::Registry;
@@ -22,7 +23,9 @@ pub(crate) async fn encode(
     let bytes = match input {
         Input::Null => return Ok(None),
         Input::Text { text } => Ok(text.clone().into_bytes()),
-        Input::Json { text } => check_json(text).map(|()| text.clone().into_bytes()),
+        Input::Json { text } => {
+            check_json(text).map(|()| text.clone().into_bytes()).map_err(InputError::Format)
+        }
         Input::Base64 { text } => from_base64(text),
         Input::Hex { text } => from_hex(text),
         Input::Int32 { text } => integer(text, 32).map(|it: i32| it.to_be_bytes().to_vec()),
@@ -31,14 +34,41 @@ pub(crate) async fn encode(
         Input::Schema { id, text, subject, original } => {
             let id = SchemaId::Id(*id);
             let codec = registry()?.codec(subject.as_deref().unwrap_or(topic_subject), id).await?;
-            let original = original.as_deref().map(from_base64).transpose().map_err(ApiError::invalid)?;
-            with_schema(&codec, id, text, original.as_deref()).map_err(|error| error.to_string())
+            let original = original.as_deref().map(from_base64).transpose()?;
+            with_schema(&codec, id, text, original.as_deref()).map_err(InputError::Schema)
         }
     };
-    bytes.map(Some).map_err(ApiError::invalid)
+    Ok(Some(bytes?))
 }
 
-type Encoded = std::result::Result<Vec<u8>, String>;
+/// Why a field of the produce form cannot be encoded.
+#[derive(Debug, thiserror::Error)]
+enum InputError {
+    #[error("This is not Base64: {cause}")]
+    NotBase64 { cause: base64::DecodeError },
+    #[error("{0} is not a hex digit.")]
+    NotHexDigit(char),
+    #[error("Hex needs two digits for each byte.")]
+    OddHexLength,
+    #[error("This is not an integer of {bits} bits.")]
+    NotInteger { bits: u8, source: ParseIntError },
+    #[error("The member '{name:.60}' occurs twice, as {first:.60} and as {second:.60}.")]
+    DuplicateMember { name: String, first: String, second: String },
+    #[error(transparent)]
+    Format(#[from] FormatError),
+    #[error(transparent)]
+    Schema(RecordError),
+    #[error(transparent)]
+    Msgpack(rmpv::encode::Error),
+}
+
+impl From<InputError> for ApiError {
+    fn from(error: InputError) -> Self {
+        Self::invalid(error.to_string())
+    }
+}
+
+type Encoded = std::result::Result<Vec<u8>, InputError>;
 
 fn with_schema(
     codec: &RecordCodec,
@@ -59,41 +89,48 @@ fn with_schema(
 fn from_base64(text: &str) -> Encoded {
     BASE64_STANDARD
         .decode(text.split_whitespace().collect::<String>())
-        .map_err(|error| format!("This is not Base64: {error}"))
+        .map_err(|cause| InputError::NotBase64 { cause })
 }
 
 fn from_hex(text: &str) -> Encoded {
     let digits = text.trim().trim_start_matches("0x").chars().filter(|c| !c.is_whitespace());
-    let digits = digits.map(|c| c.to_digit(16).ok_or_else(|| format!("{c} is not a hex digit.")));
+    let digits = digits.map(|c| c.to_digit(16).ok_or(InputError::NotHexDigit(c)));
     let digits = digits.collect::<std::result::Result<Vec<_>, _>>()?;
     match digits.as_chunks() {
         (pairs, []) => Ok(pairs.iter().map(|[high, low]| (high << 4 | low) as u8).collect()),
-        _ => Err("Hex needs two digits for each byte.".to_owned()),
+        _ => Err(InputError::OddHexLength),
     }
 }
 
-fn integer<T: std::str::FromStr>(text: &str, bits: u8) -> std::result::Result<T, String> {
-    text.trim().parse().map_err(|_| format!("This is not an integer of {bits} bits."))
+fn integer<T: std::str::FromStr<Err = ParseIntError>>(
+    text: &str,
+    bits: u8,
+) -> std::result::Result<T, InputError> {
+    text.trim().parse().map_err(|source| InputError::NotInteger { bits, source })
 }
 
 fn to_msgpack(text: &str, original: Option<&str>) -> Encoded {
-    let json = serde_json::from_str(text).map_err(|error| format!("This is not JSON: {error}."))?;
+    let json = serde_json::from_str(text).map_err(|cause| FormatError::NotJson { cause })?;
     check_unique_members(text)?;
-    let original = original.map(|base64| read_msgpack(&from_base64(base64)?)).transpose()?;
+    let original = original.map(from_base64).transpose()?.as_deref().map(read_msgpack).transpose()?;
     let mut bytes = Vec::new();
     rmpv::encode::write_value(&mut bytes, &msgpack_value(json, original.as_ref()))
         .map(|()| bytes)
-        .map_err(|error| error.to_string())
+        .map_err(InputError::Msgpack)
 }
 
 /// Rejects JSON objects that repeat a member with different values. The text must have been parsed before, which bounds the recursion
 /// depth.
-fn check_unique_members(json: &str) -> std::result::Result<(), String> {
+fn check_unique_members(json: &str) -> std::result::Result<(), InputError> {
     let mut members = HashMap::new();
     for (name, value) in headwater_import::members(json) {
         let value = value.get();
         if let Some(first) = members.insert(name.clone(), value).filter(|first| *first != value) {
-            return Err(format!("The member '{name:.60}' occurs twice, as {first:.60} and as {value:.60}."));
+            return Err(InputError::DuplicateMember {
+                name,
+                first: first.to_owned(),
+                second: value.to_owned(),
+            });
         }
         check_unique_members(value)?;
     }

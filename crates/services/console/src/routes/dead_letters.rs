@@ -93,7 +93,7 @@ fn options(request: RedriveRequest) -> Result<Options> {
     }
     let replacement = request.replace.map(|(old, new)| Edit::replace(&old, &new));
     let edits = texts.iter().map(|text| if text.contains('=') { Edit::set(text) } else { Edit::unset(text) });
-    let edits: std::result::Result<_, String> = replacement.into_iter().chain(edits).collect();
+    let edits: std::result::Result<_, _> = replacement.into_iter().chain(edits).collect();
     Ok(Options {
         cause: request.cause,
         source: request.source,

@@ -83,7 +83,7 @@ fn requests_are_served_with_and_without_the_base_path() {
     }
     for invalid in ["/a\"b", "https://a.test/kafka", "/a/..", "/api/v1"] {
         let error = Host::open(&[&CONSOLE], &world.options.clone().set(SETTING, invalid)).err().unwrap();
-        assert!(error.0.contains(SETTING), "{invalid}");
+        assert!(error.to_string().contains(SETTING), "{invalid}");
     }
 }
 

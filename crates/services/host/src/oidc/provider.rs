@@ -55,8 +55,7 @@ pub(crate) struct Provider {
 
 impl Provider {
     pub fn new(registration: Registration) -> Result<Self, StartError> {
-        let read =
-            |path: &String| std::fs::read_to_string(path).map_err(|error| StartError::about(path, error));
+        let read = |path: &String| std::fs::read_to_string(path).map_err(|error| StartError::io(path, error));
         let certificates = registration.ca_location.as_ref().map(read).transpose()?;
         let trust = certificates
             .iter()

@@ -31,18 +31,18 @@ impl Registration {
             return Ok(None);
         }
         if !authenticates {
-            return Err(StartError(format!(
+            return Err(StartError::config(format!(
                 "{PREFIX}*: single sign-on needs a cluster with SASL, such as one of `start --secure`."
             )));
         }
         let required = |name: &str| {
-            optional(name).ok_or_else(|| StartError(format!("Single sign-on needs {PREFIX}{name}.")))
+            optional(name).ok_or_else(|| StartError::config(format!("Single sign-on needs {PREFIX}{name}.")))
         };
         let url = |name: &str| {
             let text = required(name)?;
             match secure_host(&text).filter(|_| !text.contains('?')) {
                 Some(host) => Ok((text, host)),
-                None => Err(StartError(format!(
+                None => Err(StartError::config(format!(
                     "{PREFIX}{name}: expected an https URL without a query, or an http URL of localhost."
                 ))),
             }

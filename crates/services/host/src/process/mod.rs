@@ -44,7 +44,7 @@ pub fn run_until_signal(
         let Either::First(signal) = select2(runtime.shutdown_signal(), announce).await;
         Ok::<_, headwater_client::Error>(signal)
     });
-    signal.map_err(io::Error::other).flatten().map_err(|error| StartError::about("signals", error))?;
+    signal.map_err(io::Error::other).flatten().map_err(|error| StartError::io("signals", error))?;
     drop(host);
     tracing::info!("services stopped");
     Ok(())
@@ -69,7 +69,7 @@ pub fn run_child(table: &[&'static Service]) -> Result<(), StartError> {
         }
         Ok((message.options, listeners))
     };
-    let (options, listeners) = receive().map_err(|error| StartError::about("the services' node", error))?;
+    let (options, listeners) = receive().map_err(|error| StartError::io("the services' node", error))?;
     run_until_signal(&Config::read(table, &options)?, listeners, |_| {})
 }
 

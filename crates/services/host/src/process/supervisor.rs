@@ -84,7 +84,7 @@ impl Supervisor {
         let worker = Worker { shared: Arc::clone(&shared), message, listeners };
         let thread = std::thread::Builder::new().name("supervisor".to_owned());
         let thread = thread.spawn(move || worker.run(command, on_change));
-        let thread = thread.map_err(|error| StartError::about("the services' supervisor", error))?;
+        let thread = thread.map_err(|error| StartError::io("the services' supervisor", error))?;
         Ok(Self {
             shared,
             thread: Some(thread),

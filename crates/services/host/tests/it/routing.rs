@@ -2,7 +2,7 @@
 
 use std::net::TcpListener;
 
-use headwater_host::{Host, Options, Service};
+use headwater_host::{Host, Options, Service, StartError};
 
 use crate::support::{ECHO, echo, get_from, options, send};
 
@@ -45,8 +45,11 @@ fn a_usual_port_is_taken_only_on_request_and_gives_way_only_as_a_default() {
         Host::open(&[service], &Options { names: vec!["echo".to_owned()], ..Options::new("127.0.0.1:1") });
     assert_eq!(get_from(&alone.unwrap(), "/").body, "/ /");
     let asked = options("127.0.0.1:1").set("headwater.services.usual.ports", "true");
-    let refusal = Host::open(&[service], &asked).err().unwrap().0;
-    assert!(refusal.contains(&format!("cannot listen on {address}")), "{refusal}");
+    let refusal = Host::open(&[service], &asked).err().unwrap();
+    assert!(
+        matches!(&refusal, StartError::Io { cause, .. } if cause.kind() == std::io::ErrorKind::AddrInUse)
+    );
+    assert!(refusal.to_string().contains(&format!("cannot listen on {address}")), "{refusal}");
     // Listen on another loopback address, where no concurrent test can take the port.
     let _host = Host::open(&[service], &asked.set("headwater.services.listener", "127.0.0.2:0")).unwrap();
     assert_eq!(send(&format!("http://127.0.0.2:{}", address.port()), "GET /", &[], "").body, "/ /");

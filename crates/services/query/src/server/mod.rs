@@ -4,8 +4,8 @@ mod instances;
 pub(crate) mod transient_queries;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::extract::FromRequestParts;
@@ -20,7 +20,6 @@ use tokio::sync::OnceCell;
 
 use crate::catalog::{CatalogLog, State};
 use crate::failure::{Failure, Result};
-use crate::mutex::lock;
 use crate::processing_log::ProcessingLog;
 use instances::Instances;
 use transient_queries::TransientQueries;
@@ -149,9 +148,6 @@ pub(crate) struct Call {
     pub caller: Caller,
     /// The caller's credentials, if the host has checked them.
     pub authorization: Option<HeaderValue>,
-    /// The message of an authorization failure during planning. It is kept here so that the response can be a 403, because the planner
-    /// returns errors only as text.
-    denial: Mutex<Option<String>>,
     is_read_only: bool,
     producer: OnceCell<SharedProducer>,
 }
@@ -168,7 +164,6 @@ impl FromRequestParts<Arc<Server>> for Call {
                 .get(header::AUTHORIZATION)
                 .filter(|_| caller.is_authenticated())
                 .cloned(),
-            denial: Mutex::default(),
             is_read_only: parts.headers.contains_key(READ_ONLY),
             producer: OnceCell::new(),
             caller,
@@ -189,21 +184,6 @@ impl Call {
             self.caller.clients().config()?.producer().client_id("headwater-sql").linger(Duration::ZERO);
         let builder = builder.request_timeout(timeout).delivery_timeout(timeout).set("max.block.ms", 5_000);
         Ok(self.producer.get_or_try_init(|| std::future::ready(builder.build())).await?)
-    }
-
-    /// Records an authorization failure, so that [`Call::explain`] reports the resulting planner error as 403. Returns the message.
-    pub(crate) fn deny(&self, message: String) -> String {
-        lock(&self.denial).insert(message).clone()
-    }
-
-    /// Converts a SQL planner error to an error response, with HTTP status 403 if it was caused by a missing permission.
-    pub(crate) fn explain(&self, error: headwater_sql::Error) -> Failure {
-        match lock(&self.denial).take() {
-            Some(message) if error.message.contains(&message) => {
-                Failure::http(StatusCode::FORBIDDEN, message)
-            }
-            _ => error.into(),
-        }
     }
 
     pub(crate) fn require_writable(&self) -> Result<()> {

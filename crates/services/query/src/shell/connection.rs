@@ -29,7 +29,7 @@ fn unreachable(url: &str, error: impl std::fmt::Display) -> ScriptExit {
 impl Connection {
     pub(super) fn new(shell: &Shell) -> Result<Connection, ScriptExit> {
         let http = Peers::trusting(shell.trust.clone(), TIMEOUT)
-            .map_err(|error| ScriptExit(Outcome::Failed, error.0))?;
+            .map_err(|error| ScriptExit(Outcome::Failed, error.to_string()))?;
         Ok(Connection {
             http,
             url: shell.url.trim_end_matches('/').to_owned(),

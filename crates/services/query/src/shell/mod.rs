@@ -43,8 +43,8 @@ pub struct Shell {
     pub format: Format,
     /// The width of the terminal that shows the output, if there is one.
     pub columns: fn() -> Option<u16>,
-    /// Reads a file of statements.
-    pub read_script: fn(&str) -> Result<String, String>,
+    /// Reads a file of statements. An error is printed as it is, so it should name the file.
+    pub read_script: fn(&str) -> io::Result<String>,
     pub history_file: Option<PathBuf>,
 }
 
@@ -136,7 +136,7 @@ impl Session<'_> {
             };
             match script {
                 Ok(script) => _ = runtime.block_on(self.execute(&script)),
-                Err(message) => eprintln!("{message}"),
+                Err(error) => eprintln!("{error}"),
             }
             let names = runtime.block_on(async {
                 tokio::time::timeout(Duration::from_secs(2), self.connection.names()).await

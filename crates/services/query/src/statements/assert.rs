@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
-use headwater_sql::Topics as _;
+use headwater_sql::{ErrorKind, Topics as _};
 use tokio::time::Instant;
 
 use super::quoted_message;
@@ -39,9 +39,12 @@ pub(super) async fn topic(
 ) -> Result<Entity> {
     let deadline = deadline(timeout_ms);
     loop {
-        let message = match tokio::task::block_in_place(|| call.describe(topic))
-            .map_err(|it| call.explain(headwater_sql::Error::new(it)))?
-        {
+        let described =
+            tokio::task::block_in_place(|| call.describe(topic)).map_err(|error| match error.kind {
+                ErrorKind::Forbidden => Failure::from(error),
+                _ => Failure::statement(error.message),
+            })?;
+        let message = match described {
             None if !exists => break,
             None => format!("The topic {topic} does not exist."),
             Some(it)

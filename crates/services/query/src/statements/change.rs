@@ -202,7 +202,7 @@ impl Execution<'_> {
         }
         for (subject, schema) in &prepared.schemas {
             tokio::task::block_in_place(|| self.host.register_schema(subject, schema))
-                .map_err(Failure::statement)?;
+                .map_err(|error| Failure::statement(error.message))?;
         }
         if let Some(topic) = &prepared.create_topic {
             let configs =

@@ -21,7 +21,7 @@ async fn writer(call: &Call, host: &Arc<QueryHost>, source: &Source) -> Result<R
 }
 
 fn record(writer: &RecordWriter, source: &Source, row: &[Value], timestamp: Option<i64>) -> Result<Record> {
-    let (key, value) = writer.write(row).map_err(Failure::statement)?;
+    let (key, value) = writer.write(row).map_err(headwater_sql::Error::from)?;
     if key.is_none() && source.kind == SourceKind::Table {
         return Err(Failure::statement(format!("A row of the table {} needs its primary key.", source.name)));
     }
@@ -51,7 +51,7 @@ pub(crate) async fn objects(call: &Call, target: &str, objects: Vec<&RawValue>) 
     );
     let (producer, mut deliveries, mut refusal) = (call.producer().await?, Vec::new(), None);
     let convert = |object: &RawValue| {
-        let row = read_json(object.get(), &ty).map_err(Failure::statement)?;
+        let row = read_json(object.get(), &ty).map_err(headwater_sql::Error::from)?;
         let row = row.as_slice().ok_or_else(|| Failure::statement("A row is a JSON object."))?;
         match source.columns.iter().zip(row).find(|(column, value)| {
             matches!(column.role, ColumnRole::Headers | ColumnRole::Header(_)) && !value.is_null()

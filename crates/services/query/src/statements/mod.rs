@@ -178,8 +178,7 @@ impl Execution<'_> {
             host: &self.host.as_host(),
             properties: &properties,
         };
-        tokio::task::block_in_place(|| planner.plan(statement, self.text))
-            .map_err(|error| self.call.explain(error))
+        tokio::task::block_in_place(|| planner.plan(statement, self.text)).map_err(Failure::from)
     }
 
     async fn run(&self, state: &State, session: &mut Session) -> Result<Executed> {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    Catalog, ErrorKind, KeyPlacement, Planned, Planner, Select, TopicInfo, Topics, TypeSurvey,
+    Catalog, Error, ErrorKind, KeyPlacement, Planned, Planner, Select, TopicInfo, Topics, TypeSurvey,
 };
 use headwater_streams::topology::RawRecord;
 use tokio::task::block_in_place;
@@ -88,7 +88,7 @@ impl Survey {
         let select = match block_in_place(|| planner.plan(&self.statement, "")) {
             Ok(Planned::Select(select)) => Ok(select),
             Ok(_) => unreachable!("only a SELECT is surveyed"),
-            Err(error) => Err(call.explain(error)),
+            Err(error) => Err(error.into()),
         };
         (select, std::mem::take(&mut lock(&topics.sampled)))
     }
@@ -137,15 +137,15 @@ struct SurveyedTopics<'a> {
 }
 
 impl Topics for SurveyedTopics<'_> {
-    fn describe(&self, topic: &str) -> std::result::Result<Option<TopicInfo>, String> {
+    fn describe(&self, topic: &str) -> std::result::Result<Option<TopicInfo>, Error> {
         self.call.describe(topic)
     }
 
-    fn names(&self) -> std::result::Result<Vec<String>, String> {
+    fn names(&self) -> std::result::Result<Vec<String>, Error> {
         self.call.names()
     }
 
-    fn sample(&self, topic: &str, count: usize) -> std::result::Result<Vec<RawRecord>, String> {
+    fn sample(&self, topic: &str, count: usize) -> std::result::Result<Vec<RawRecord>, Error> {
         let mut records = self.call.sample(topic, count)?;
         if records
             .iter()
@@ -158,7 +158,7 @@ impl Topics for SurveyedTopics<'_> {
         Ok(records)
     }
 
-    fn key_placement(&self, topic: &str) -> std::result::Result<KeyPlacement, String> {
+    fn key_placement(&self, topic: &str) -> std::result::Result<KeyPlacement, Error> {
         self.call.key_placement(topic)
     }
 

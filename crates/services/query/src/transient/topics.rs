@@ -1,7 +1,8 @@
 //! The planner's topic lookups, with the caller's credentials. The planner runs in `block_in_place`, so they may block.
 
+use axum::http::StatusCode;
 use headwater_client::ErrorCode;
-use headwater_sql::{KeyPlacement, TopicInfo, Topics};
+use headwater_sql::{Error, ErrorKind, KeyPlacement, TopicInfo, Topics};
 use headwater_streams::topology::RawRecord;
 use tokio::runtime::Handle;
 
@@ -9,7 +10,7 @@ use super::scan;
 use crate::server::Call;
 
 impl Topics for Call {
-    fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, String> {
+    fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, Error> {
         match Handle::current().block_on(async { self.caller.clients().admin()?.describe_topic(topic).await })
         {
             Ok(described) => Ok(Some(TopicInfo {
@@ -22,25 +23,30 @@ impl Topics for Call {
             {
                 Ok(None)
             }
-            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => Err(self.deny(format!(
+            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => Err(Error::forbidden(format!(
                 "User:{} is not authorized for DESCRIBE on topic {topic}.",
                 self.caller.name()
-            ))),
-            Err(error) => Err(format!("Cannot describe the topic {topic}: {error:#}")),
+            ))
+            .with_cause(error)),
+            Err(error) => {
+                Err(Error::unavailable(format!("Cannot describe the topic {topic}: {error:#}"))
+                    .with_cause(error))
+            }
         }
     }
 
-    fn names(&self) -> Result<Vec<String>, String> {
+    fn names(&self) -> Result<Vec<String>, Error> {
         let topics = Handle::current().block_on(async { self.caller.clients().admin()?.list_topics().await });
-        Ok(topics.map_err(|error| format!("{error:#}"))?.into_iter().map(|topic| topic.name).collect())
+        let topics = topics.map_err(|error| Error::unavailable(format!("{error:#}")).with_cause(error))?;
+        Ok(topics.into_iter().map(|topic| topic.name).collect())
     }
 
-    fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, String> {
-        wait_for(self, scan::sample(self, topic, count))
+    fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, Error> {
+        wait_for(scan::sample(self, topic, count))
     }
 
-    fn key_placement(&self, topic: &str) -> Result<KeyPlacement, String> {
-        wait_for(self, scan::key_placement(self, topic))
+    fn key_placement(&self, topic: &str) -> Result<KeyPlacement, Error> {
+        wait_for(scan::key_placement(self, topic))
     }
 
     fn processing_log(&self) -> &str {
@@ -48,8 +54,12 @@ impl Topics for Call {
     }
 }
 
-fn wait_for<T>(call: &Call, work: impl Future<Output = crate::failure::Result<T>>) -> Result<T, String> {
-    Handle::current().block_on(work).map_err(|it| {
-        if it.status() == axum::http::StatusCode::FORBIDDEN { call.deny(it.message) } else { it.message }
+fn wait_for<T>(work: impl Future<Output = crate::failure::Result<T>>) -> Result<T, Error> {
+    Handle::current().block_on(work).map_err(|failure| {
+        let kind = match failure.status() {
+            StatusCode::FORBIDDEN => ErrorKind::Forbidden,
+            _ => ErrorKind::Unavailable,
+        };
+        Error::from_cause(kind, failure)
     })
 }

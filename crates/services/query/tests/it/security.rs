@@ -99,6 +99,7 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
         (&ann, "INSERT INTO orders VALUES ('tea', 1);", "WRITE on topic orders"),
         (&ann, "DROP TABLE ann_own DELETE TOPIC;", "DELETE on topic ANN_OWN"),
         (&bob, "CREATE STREAM copy AS SELECT * FROM orders;", "on topic COPY"),
+        (&bob, "ASSERT TOPIC salaries;", "User:bob is not authorized for DESCRIBE on topic salaries."),
         (&bob, "TERMINATE ALL;", "WRITE on topic ANN_"),
         (&bob, "PAUSE ALL;", "WRITE on topic ANN_"),
         (&bob, "DROP STREAM salaries;", "SALARIES belongs to User:admin"),

@@ -1,7 +1,7 @@
 //! Avro binary encoding without a schema registry, for Avro container files. A top-level `bytes` value has a length prefix here, which it
 //! lacks in a Kafka record.
 
-use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, Value, json};
+use headwater_connect_data::{ConnectError, ErrorKind, Result, Schema, SchemaAndValue, Value, json};
 use headwater_schema::SchemaType;
 
 use super::{Reader, write};
@@ -52,7 +52,7 @@ pub struct AvroDatumReader(Reader);
 impl AvroDatumReader {
     pub fn new(schema_text: &str) -> Result<Self> {
         let schema = headwater_schema::Schema::parse(SchemaType::Avro, schema_text, &[])
-            .map_err(|error| ConnectError::data(error.to_string()))?;
+            .map_err(|error| ConnectError::from_source(ErrorKind::Data, error))?;
         Reader::new(&schema, &options(true)).map(Self)
     }
 

@@ -39,8 +39,8 @@ impl Reader {
     }
 
     pub fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
-        let text =
-            str::from_utf8(record).map_err(|error| ConnectError::data(format!("Invalid JSON: {error}")))?;
+        let text = str::from_utf8(record)
+            .map_err(|error| ConnectError::data(format!("Invalid JSON: {error}")).with_source(error))?;
         let value = if self.is_slow {
             read_slowly(text.trim(), &self.schema, self.options)
         } else {
@@ -53,7 +53,8 @@ impl Reader {
 /// The slow JSON reader, which also supports `oneOf`, embedded JSON text, and maps encoded as arrays of entries. It reparses the text at
 /// each nesting level.
 pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -> Result<Value> {
-    let invalid = |error| ConnectError::data(format!("Invalid JSON: {error}"));
+    let invalid =
+        |error: serde_json::Error| ConnectError::data(format!("Invalid JSON: {error}")).with_source(error);
     let member = |members: &Members<'_>, name: &str, schema| {
         read_slowly(members.get(name).unwrap_or("null"), schema, options).map_err(in_field(name))
     };

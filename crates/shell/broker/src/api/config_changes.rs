@@ -213,7 +213,7 @@ fn check_broker(
         of_one,
         other: if of_one { &held_all } else { &held_own },
     };
-    check_broker_change(&change).map_err(invalid_request)?;
+    check_broker_change(&change).map_err(|error| invalid_request(error.to_string()))?;
     // Skip the remaining checks for an unauthorized client, because their errors would reveal this node's files. The controller rejects
     // the request.
     if check_config(request.peer, AclOperation::AlterConfigs, asked.kind, &asked.name).is_err() {
@@ -221,7 +221,8 @@ fn check_broker(
     }
     let (all, own) = if of_one { (&held_all, &entries) } else { (&entries, &held_own) };
     let (next, _) = broker.config.file().with_dynamic(all, own);
-    renewal::check(&broker.runtime, &broker.config.current(), &next).map_err(invalid_request)
+    renewal::check(&broker.runtime, &broker.config.current(), &next)
+        .map_err(|error| invalid_request(error.to_string()))
 }
 
 fn has_duplicates(list: &str) -> bool {

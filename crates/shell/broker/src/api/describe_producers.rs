@@ -36,7 +36,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 
 fn wrong_topic(request: &Request<'_>, name: &str) -> Option<(ErrorCode, String)> {
     if let Err(why) = topic_name::validate(name) {
-        return Some((ErrorCode::InvalidTopicException, why));
+        return Some((ErrorCode::InvalidTopicException, why.to_string()));
     }
     let error = if !request.allows(AclOperation::Read, Resource::Topic(name)) {
         ErrorCode::TopicAuthorizationFailed

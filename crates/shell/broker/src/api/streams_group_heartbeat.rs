@@ -126,38 +126,53 @@ fn topics_of(topology: &Topology) -> Vec<&str> {
     all.map(String::as_str).filter(|topic| seen.insert(*topic)).collect()
 }
 
+/// Why a streams group's internal topics were not created.
+#[derive(Debug, thiserror::Error)]
+enum CreationError {
+    #[error("Unauthorized to CREATE on topics {}", .0.join(", "))]
+    Unauthorized(Vec<String>),
+    #[error("Creation failed: the controller did not respond")]
+    NoResponse,
+    #[error("Creation failed: {}", list_failures(.0))]
+    Rejected(Vec<CreatableTopicResult>),
+}
+
+fn list_failures(failed: &[CreatableTopicResult]) -> String {
+    let describe = |topic: &CreatableTopicResult| {
+        let code = ErrorCode::from_code(topic.error_code);
+        format!("{} ({})", topic.name, topic.error_message.as_deref().unwrap_or(code.name()))
+    };
+    let named = Vec::from_iter(failed.iter().take(FAILURES_IN_STATUS).map(describe)).join(", ");
+    match failed.len().saturating_sub(FAILURES_IN_STATUS) {
+        0 => named,
+        more => format!("{named} and {more} more"),
+    }
+}
+
 /// Creates a streams group's internal topics, or none unless the client may create all. An error is reported in the heartbeat's status.
 async fn create_internal_topics(
     broker: &Arc<Broker>,
     peer: &Rc<Peer>,
     client_id: Option<String>,
     topics: Vec<CreatableTopic>,
-) -> Result<(), String> {
+) -> Result<(), CreationError> {
     let denied = peer.uncreatable_topics(topics.iter().map(|topic| topic.name.as_str()));
     if !denied.is_empty() {
-        return Err(format!("Unauthorized to CREATE on topics {}", Vec::from_iter(denied).join(", ")));
+        return Err(CreationError::Unauthorized(Vec::from_iter(denied)));
     }
     let request = CreateTopicsRequest { topics, timeout_ms: CREATE_TIMEOUT_MS.into(), validate_only: false };
     let sent = send_as_client(broker, peer, client_id, &request);
     let Ok(Some(response)) =
         broker.runtime.timeout(Duration::from_millis(CREATE_TIMEOUT_MS.into()), sent).await
     else {
-        return Err("Creation failed: the controller did not respond".to_owned());
+        return Err(CreationError::NoResponse);
     };
-    let failure = |topic: &CreatableTopicResult| match ErrorCode::from_code(topic.error_code) {
-        // TOPIC_ALREADY_EXISTS means that another member created the topic first.
-        ErrorCode::None | ErrorCode::TopicAlreadyExists => None,
-        error => Some(format!("{} ({})", topic.name, topic.error_message.as_deref().unwrap_or(error.name()))),
-    };
-    let failures: Vec<String> = response.topics.iter().filter_map(failure).collect();
-    match failures.len() {
-        0 => Ok(()),
-        1..=FAILURES_IN_STATUS => Err(format!("Creation failed: {}", failures.join(", "))),
-        count => {
-            let (named, more) = (failures[..FAILURES_IN_STATUS].join(", "), count - FAILURES_IN_STATUS);
-            Err(format!("Creation failed: {named} and {more} more"))
-        }
-    }
+    let mut failed = response.topics;
+    // TOPIC_ALREADY_EXISTS means that another member created the topic first.
+    failed.retain(|topic| {
+        !matches!(ErrorCode::from_code(topic.error_code), ErrorCode::None | ErrorCode::TopicAlreadyExists)
+    });
+    if failed.is_empty() { Ok(()) } else { Err(CreationError::Rejected(failed)) }
 }
 
 /// Handles `request` as if the client had sent it, which forwards it to the controller with the client's principal.

@@ -295,7 +295,7 @@ impl Credentials for Users<'_> {
     }
 
     fn bearer(&self, token: &str) -> Result<Authenticated, InvalidToken> {
-        let validator = self.server.logins.validators.get(self.listener).ok_or("the listener takes none")?;
+        let validator = self.server.logins.validators.get(self.listener).ok_or(InvalidToken::NoValidator)?;
         let (client, groups) = validator.check(token, self.server.runtime.wall_clock_ms())?;
         self.groups.set(groups);
         Ok(client)

@@ -355,7 +355,7 @@ impl Connection {
         // Derive the principal from the client certificate only without SASL; on a SASL listener, SASL determines it.
         if let Some(name) = name.filter(|_| self.login.is_none()) {
             let peer = Peer::clone(&self.peer);
-            let principal = tls.principal(&name).map_err(Ended::Refused)?;
+            let principal = tls.principal(&name).map_err(|error| Ended::Refused(error.to_string()))?;
             self.peer = Rc::new(Peer { principal, ..peer });
             audit::record_success(&self.shared, &self.peer);
         }

@@ -9,13 +9,14 @@ use headwater_protocol::messages::assign_replicas_to_dirs_request::{
 };
 use headwater_storage::data::DirectoryAssignment;
 
+use super::error::ControllerError;
 use crate::broker::Broker;
 
 /// Sends the directory assignments to the controller.
 pub(crate) async fn assign_replicas_to_dirs(
     broker: &Broker,
     placed: &[DirectoryAssignment],
-) -> Result<(), String> {
+) -> Result<(), ControllerError> {
     let mut directories: BTreeMap<Uuid, BTreeMap<Uuid, Vec<PartitionData>>> = BTreeMap::new();
     for DirectoryAssignment { partition, directory } in placed {
         let topics = directories.entry(*directory).or_default();
@@ -36,7 +37,7 @@ pub(crate) async fn assign_replicas_to_dirs(
     match broker.quorum.ask(request).await {
         // Check only the response's top-level error. A per-partition error means that the partition has since been deleted.
         Ok(answer) if answer.error_code == 0 => Ok(()),
-        Ok(answer) => Err(ErrorCode::from_code(answer.error_code).name().to_owned()),
-        Err(error) => Err(error.to_string()),
+        Ok(answer) => Err(ControllerError::Rejected(ErrorCode::from_code(answer.error_code))),
+        Err(error) => Err(ControllerError::Submit(error)),
     }
 }

@@ -11,6 +11,7 @@ use headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatReque
 use headwater_protocol::messages::broker_heartbeat_response::BrokerHeartbeatResponse;
 use headwater_runtime::sync::{Either3, select3};
 
+use super::error::ControllerError;
 use crate::broker::Broker;
 use crate::silent_brokers;
 
@@ -26,7 +27,7 @@ const SHUTDOWN_ASK: Duration = Duration::from_millis(50);
 pub(crate) async fn heartbeat(
     broker: &Broker,
     want_shut_down: bool,
-) -> Result<BrokerHeartbeatResponse, String> {
+) -> Result<BrokerHeartbeatResponse, ControllerError> {
     let (image, config) = (broker.image(), broker.config.current());
     let cordoned = broker.data.all().filter(|directory| config.is_cordoned(&directory.path));
     let cordoned = broker.knows_cordons().then(|| cordoned.map(|it| it.id).collect());
@@ -42,8 +43,8 @@ pub(crate) async fn heartbeat(
     };
     match broker.quorum.ask(request).await {
         Ok(answer) if answer.error_code == 0 => Ok(answer),
-        Ok(answer) => Err(ErrorCode::from_code(answer.error_code).name().to_owned()),
-        Err(error) => Err(error.to_string()),
+        Ok(answer) => Err(ControllerError::Rejected(ErrorCode::from_code(answer.error_code))),
+        Err(error) => Err(ControllerError::Submit(error)),
     }
 }
 
@@ -95,7 +96,7 @@ pub(crate) async fn controlled_shutdown(broker: &Broker) {
     let patience = if needs_others { MAJORITY_WAIT } else { SHUTDOWN_WAIT };
     while broker.runtime.now() < deadline {
         let answer = broker.runtime.timeout(patience, heartbeat(broker, true)).await;
-        match answer.unwrap_or_else(|_| Err("no controller responds".to_owned())) {
+        match answer.unwrap_or(Err(ControllerError::NoResponse)) {
             Ok(answer) if answer.should_shut_down => return,
             Ok(_) => broker.runtime.sleep(SHUTDOWN_ASK).await,
             Err(why) => {

@@ -1,6 +1,7 @@
 //! A broker's own requests to the controller: producer id blocks and topic auto-creation.
 
 pub(crate) mod assign_replicas_to_dirs;
+mod error;
 pub(crate) mod heartbeat;
 
 use std::sync::Arc;

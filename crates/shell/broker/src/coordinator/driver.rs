@@ -14,6 +14,7 @@ use std::time::Duration;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{Offset, planted};
 use headwater_coordinator::{Machine, Reply, TransactionalWrite, append_error};
+use headwater_protocol::EncodeError;
 use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression};
 use headwater_runtime::sync::{Closed, Either, Either3, mpsc, oneshot, select2, select3};
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick, exempt};
@@ -100,7 +101,7 @@ async fn load<S: CoordinatorService>(
             tracing::debug!(partition = %partition.name, "not led any more before it was loaded");
             return None;
         };
-        tracing::error!(partition = %partition.name, error, "cannot load {}", S::CONTENT);
+        tracing::error!(partition = %partition.name, error = error.to_string(), "cannot load {}", S::CONTENT);
         let damage = partition.damage();
         if damage.is_empty() {
             return None;
@@ -380,7 +381,7 @@ impl<S: CoordinatorService> Driver<S> {
         let (codec, wall_ms) = (self.start.service.codec(), self.runtime.wall_clock_ms());
         let batch = encode::<S::Machine>(records, independent, wall_ms, codec, transaction);
         batch.map_err(|error| {
-            tracing::error!(error, "records of the {} cannot be written", S::NAME);
+            tracing::error!(error = error.to_string(), "records of the {} cannot be written", S::NAME);
             Failure::Refused(ErrorCode::UnknownServerError)
         })
     }
@@ -432,7 +433,7 @@ fn encode<M: Machine>(
     wall_ms: i64,
     codec: Codec,
     transaction: Option<TransactionalWrite>,
-) -> Result<Vec<Batch<'_, M>>, String> {
+) -> Result<Vec<Batch<'_, M>>, EncodeError> {
     let mut options = BatchOptions { compression: Compression::of(codec), ..BatchOptions::default() };
     if let Some(TransactionalWrite { producer_id, producer_epoch }) = transaction {
         options = BatchOptions { producer_id, producer_epoch, transactional: true, ..options };
@@ -441,7 +442,7 @@ fn encode<M: Machine>(
     while start < records.len() {
         let (mut builder, mut end) = (BatchBuilder::new(options.clone()), start);
         for record in &records[start..] {
-            let (key, value) = M::encode(record).map_err(|error| error.to_string())?;
+            let (key, value) = M::encode(record)?;
             builder.append(wall_ms, Some(&key), value.as_deref(), &[]);
             end += 1;
             if end <= independent && builder.size() >= BATCH_BYTES {

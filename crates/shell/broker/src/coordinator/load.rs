@@ -1,14 +1,18 @@
 //! Loads a partition of an internal topic into a coordinator's state machine.
 
+use std::io;
+use std::num::TryFromIntError;
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, Offset, ProducerId};
 use headwater_coordinator::Machine;
-use headwater_log::LogSlice;
+use headwater_log::{Damage, LogSlice};
 use headwater_records::control::ControlType;
-use headwater_records::{BatchError, BatchView, Record, Scratch, batches};
+use headwater_records::{BatchError, BatchView, Record, RecordsError, Scratch, batches};
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
+
+use crate::corrupt_batch::CorruptBatch;
 
 /// The limit on the decompressed size of a batch, whether Headwater or Kafka wrote it.
 const MAX_BATCH_BYTES: usize = 64 * 1024 * 1024;
@@ -17,19 +21,38 @@ const MAX_BATCH_BYTES: usize = 64 * 1024 * 1024;
 pub(super) enum LoadError {
     /// This node no longer leads the partition.
     Resigned,
-    /// The coordinator cannot read its partition, for example because of log damage or a disk failure. Holds the reason.
-    Failed(String),
+    /// The coordinator cannot read its partition, for example because of log damage or a disk failure.
+    Failed(ReadError),
 }
 
 impl LoadError {
     fn of(error: ErrorCode, partition: &Partition) -> Self {
         match error {
             ErrorCode::NotLeaderOrFollower => Self::Resigned,
-            error => {
-                Self::Failed(partition.damage().first().map_or(error.name().to_owned(), ToString::to_string))
-            }
+            error => Self::Failed(
+                partition.damage().into_iter().next().map_or(ReadError::Rejected(error), ReadError::Damaged),
+            ),
         }
     }
+}
+
+/// Why a coordinator cannot read its partition.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ReadError {
+    #[error("the partition is gone")]
+    Offline,
+    #[error("{}", .0.name())]
+    Rejected(ErrorCode),
+    #[error("{0}")]
+    Damaged(Damage),
+    #[error(transparent)]
+    SliceTooLarge(#[from] TryFromIntError),
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    #[error("batch at offset {offset}: {cause}")]
+    Corrupt { offset: Offset, cause: CorruptBatch },
+    #[error("no batch at offset {0}")]
+    NoBatch(Offset),
 }
 
 /// State that is built by replaying a partition's records.
@@ -64,7 +87,7 @@ pub(super) async fn load<R: Replay>(
     mut state: R,
 ) -> Result<R, LoadError> {
     let Some(standing) = partition.standing() else {
-        return Err(LoadError::Failed("the partition is gone".to_owned()));
+        return Err(LoadError::Failed(ReadError::Offline));
     };
     let mut from = standing.log_start_offset;
     loop {
@@ -85,7 +108,7 @@ pub(super) async fn load<R: Replay>(
         }
         let Some(slice) = read.slice else { return Ok(state) };
         let applied = partition.directory().background.run(move || apply_slice(state, from, &slice)).await;
-        (state, from) = applied?;
+        (state, from) = applied.map_err(LoadError::Failed)?;
     }
 }
 
@@ -93,10 +116,10 @@ pub(super) async fn load<R: Replay>(
 /// greater than `from`.
 ///
 /// A corrupt batch fails the coordinator load, because a partial replay would silently roll back committed offsets and drop members.
-fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Result<(R, Offset), LoadError> {
-    let length = usize::try_from(slice.len).map_err(|error| LoadError::Failed(error.to_string()))?;
+fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Result<(R, Offset), ReadError> {
+    let length = usize::try_from(slice.len)?;
     let mut bytes = vec![0; length];
-    slice.file.read_at(&mut bytes, slice.position).map_err(|error| LoadError::Failed(error.to_string()))?;
+    slice.file.read_at(&mut bytes, slice.position)?;
     let mut next = from;
     let (mut scratch, mut space) = (Scratch::new(), Vec::new());
     for batch in batches(&bytes) {
@@ -104,16 +127,16 @@ fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Resul
             Ok(batch) => batch,
             // Stop at a batch that the read's size limit truncated; the next read begins with that batch.
             Err(BatchError::Truncated { .. }) if next > from => break,
-            Err(error) => return Err(LoadError::Failed(format!("batch at offset {next}: {error}"))),
+            Err(error) => return Err(ReadError::Corrupt { offset: next, cause: error.into() }),
         };
-        let checked = batch.verify_crc().map_err(|error| error.to_string());
-        let applied = checked.and_then(|()| apply_batch(&mut state, from, &batch, &mut scratch, &mut space));
-        applied
-            .map_err(|error| LoadError::Failed(format!("batch at offset {}: {error}", batch.base_offset)))?;
+        let corrupt = |cause| ReadError::Corrupt { offset: batch.base_offset, cause };
+        batch.verify_crc().map_err(|error| corrupt(error.into()))?;
+        apply_batch(&mut state, from, &batch, &mut scratch, &mut space)
+            .map_err(|error| corrupt(error.into()))?;
         next = batch.next_offset();
     }
     if next <= from {
-        return Err(LoadError::Failed(format!("no batch at offset {from}")));
+        return Err(ReadError::NoBatch(from));
     }
     Ok((state, next))
 }
@@ -124,12 +147,12 @@ fn apply_batch<R: Replay>(
     batch: &BatchView<'_>,
     scratch: &mut Scratch,
     space: &mut Vec<u8>,
-) -> Result<(), String> {
+) -> Result<(), RecordsError> {
     let header = *batch.header();
     let transaction = header.is_transactional().then_some(header.producer_id);
-    let records = batch.records(scratch, space, MAX_BATCH_BYTES).map_err(|error| error.to_string())?;
+    let records = batch.records(scratch, space, MAX_BATCH_BYTES)?;
     for record in records {
-        let record = record.map_err(|error| error.to_string())?;
+        let record = record?;
         let Some(key) = record.key.filter(|_| record.offset >= from) else { continue };
         if header.is_control() {
             match ControlType::from_key(key) {

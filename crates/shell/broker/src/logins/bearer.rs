@@ -12,14 +12,26 @@ use headwater_base::config::oauth::{Endpoint, Validation};
 use headwater_oauth::{Jwt, KeySet, UnknownGroups, Unverified};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::{Notify, select2};
+use headwater_security::Authenticated;
 use headwater_security::acl::{Groups, group};
 use headwater_security::bearer::{InvalidToken, check_signed, check_unsecured};
-use headwater_security::{Authenticated, quoted};
 
 /// The minimum interval between fetches of the OAuth signing keys (JWKS), so that clients' tokens cannot trigger more frequent ones. It
 /// is also the interval for rereading a key file and for retrying a failed identity provider.
 const PAUSE: Duration = Duration::from_secs(5);
 const RESERVED_USERS: &str = "headwater.oauth.reserved.users";
+
+/// Why a listener's token signing keys cannot be loaded.
+#[derive(Debug, thiserror::Error)]
+pub enum JwksError {
+    #[error("listener {listener}: sasl.oauthbearer.jwks.endpoint.url: {cause}")]
+    Fetch { listener: String, cause: headwater_oauth::Failure },
+    #[error(
+        "listener {listener}: sasl.oauthbearer.jwks.endpoint.url: {url} has no key for signatures that can be used: \
+         of RSA with 2048 bits and more, on P-256 or P-384, or of Ed25519"
+    )]
+    NoUsableKey { listener: String, url: String },
+}
 
 pub(crate) struct Validator {
     listener: String,
@@ -59,17 +71,17 @@ impl Validator {
         token: &str,
         wall_clock_ms: i64,
     ) -> Result<(Authenticated, Groups), InvalidToken> {
-        let token = Jwt::parse(token).ok_or("it is no JWT")?;
+        let token = Jwt::parse(token).ok_or(InvalidToken::NotJwt)?;
         let client = self.validate(&token, wall_clock_ms)?;
         if self.reserved_users.contains(&client.user) {
-            return Err(format!("its user {} is in {RESERVED_USERS}", quoted(&client.user)).into());
+            return Err(InvalidToken::ReservedUser { user: client.user });
         }
         let Some(name) = &self.groups_claim else { return Ok((client, Groups::new())) };
-        let claims = token.claims().ok_or("its claims cannot be read")?;
+        let claims = token.claims().ok_or(InvalidToken::UnreadableClaims)?;
         match claims.groups(name) {
             Ok(groups) => Ok((client, groups.into_iter().map(group).collect())),
             Err(UnknownGroups::Missing) if !self.requires_groups_claim => Ok((client, Groups::new())),
-            Err(error) => Err(error.to_string().into()),
+            Err(error) => Err(error.into()),
         }
     }
 
@@ -81,33 +93,31 @@ impl Validator {
         let Err(unverified) = self.keys.load().verify(token) else {
             return check_signed(token, claims, wall_clock_ms);
         };
-        let algorithm = quoted(token.algorithm());
-        let key = quoted(token.header.get("kid").and_then(|id| id.as_str()).unwrap_or_default());
-        Err(InvalidToken::from(match unverified {
-            Unverified::Algorithm => format!("its algorithm {algorithm} is not taken"),
-            Unverified::Extension => "its header has critical extensions".to_owned(),
-            Unverified::Signature => format!("it is not signed by the key {key}"),
+        let algorithm = token.algorithm().to_owned();
+        let key = token.header.get("kid").and_then(|id| id.as_str()).unwrap_or_default().to_owned();
+        Err(match unverified {
+            Unverified::Algorithm => InvalidToken::UnsupportedAlgorithm { algorithm },
+            Unverified::Extension => InvalidToken::CriticalExtensions,
+            Unverified::Signature => InvalidToken::WrongSignature { key },
             Unverified::Key => {
                 self.unknown_key.notify_one();
-                format!("no key {key} for {algorithm} is known")
+                InvalidToken::UnknownKey { key, algorithm }
             }
-        }))
+        })
     }
 
     /// Fetches the JWKS keys for the first time, and warns about any token checks that are disabled.
-    pub(super) async fn load(&self, runtime: &Runtime) -> Result<(), String> {
+    pub(super) async fn load(&self, runtime: &Runtime) -> Result<(), JwksError> {
         let listener = &self.listener;
         let Validation::Signed { keys: endpoint, claims, .. } = &self.validation else {
             tracing::warn!(listener, "unsigned tokens are accepted: any client can claim any identity");
             return Ok(());
         };
-        let refused = |why| format!("sasl.oauthbearer.jwks.endpoint.url: {why}");
-        let keys = KeySet::fetch(runtime, endpoint).await.map_err(|why| refused(why.to_string()))?;
+        let keys = KeySet::fetch(runtime, endpoint)
+            .await
+            .map_err(|cause| JwksError::Fetch { listener: listener.clone(), cause })?;
         if keys.count() == 0 {
-            return Err(refused(format!(
-                "{endpoint} has no key for signatures that can be used: of RSA with 2048 bits and more, on P-256 or P-384, or of \
-                 Ed25519"
-            )));
+            return Err(JwksError::NoUsableKey { listener: listener.clone(), url: endpoint.to_string() });
         }
         if claims.issuer.is_none() {
             tracing::warn!(

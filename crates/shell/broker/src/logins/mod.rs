@@ -13,6 +13,7 @@ use headwater_base::config::node::NodeConfig;
 use headwater_runtime::{Runtime, TaskHandle};
 
 use crate::quorum::QuorumHandle;
+pub(crate) use bearer::JwksError;
 use bearer::Validator;
 use delegation::DelegationTokens;
 
@@ -44,9 +45,9 @@ impl Logins {
         runtime: &Runtime,
         config: &NodeConfig,
         quorum: &QuorumHandle,
-    ) -> Result<Vec<TaskHandle<()>>, String> {
-        for (name, validator) in &self.validators {
-            validator.load(runtime).await.map_err(|why| format!("listener {name}: {why}"))?;
+    ) -> Result<Vec<TaskHandle<()>>, JwksError> {
+        for validator in self.validators.values() {
+            validator.load(runtime).await?;
         }
         let follow = |it: &Arc<Validator>| {
             runtime.spawn_local("keys of tokens", Arc::clone(it).follow(runtime.clone()))

@@ -115,7 +115,7 @@ async fn assign_moved(broker: Arc<Broker>) {
     loop {
         for assignment in broker.storage.moves.assignments().await {
             let outcome = assign_replicas_to_dirs(&broker, &[assignment.placed]).await;
-            assignment.answer(outcome);
+            assignment.answer(outcome.map_err(Into::into));
         }
     }
 }

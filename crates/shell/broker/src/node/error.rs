@@ -7,7 +7,9 @@ use headwater_log::LogError;
 use headwater_storage::data::DataError;
 
 use crate::faults::BadRule;
+use crate::logins::JwksError;
 use crate::quorum::QuorumError;
+use crate::tls::error::TlsError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum NodeError {
@@ -18,8 +20,8 @@ pub enum NodeError {
     #[error("{0}: {reason}", reason = listen_failure(.1))]
     Listen(String, #[source] io::Error),
     /// A listener's certificate, private key or token verification keys cannot be used.
-    #[error("{0}")]
-    Certificate(String),
+    #[error(transparent)]
+    Certificate(CertificateError),
     /// The metadata cannot be loaded.
     #[error(transparent)]
     Quorum(#[from] QuorumError),
@@ -42,6 +44,27 @@ pub enum NodeError {
     /// Another I/O operation failed.
     #[error("{0}: {1}")]
     Io(String, #[source] io::Error),
+}
+
+/// Why certificates or keys cannot be loaded at startup.
+#[derive(Debug, thiserror::Error)]
+pub enum CertificateError {
+    #[error(transparent)]
+    Tls(TlsError),
+    #[error(transparent)]
+    Jwks(JwksError),
+}
+
+impl From<TlsError> for NodeError {
+    fn from(error: TlsError) -> Self {
+        Self::Certificate(CertificateError::Tls(error))
+    }
+}
+
+impl From<JwksError> for NodeError {
+    fn from(error: JwksError) -> Self {
+        Self::Certificate(CertificateError::Jwks(error))
+    }
 }
 
 fn listen_failure(error: &io::Error) -> String {

@@ -35,7 +35,7 @@ impl Drop for MetricsServer {
 /// port is chosen instead, so that a second node on the same host can still start.
 pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<MetricsServer, NodeError> {
     const KEY: &str = "headwater.metrics.listener";
-    let tls = tls::of_listener(runtime, config, METRICS_LISTENER).map_err(NodeError::Certificate)?;
+    let tls = tls::of_listener(runtime, config, METRICS_LISTENER)?;
     let endpoint = Endpoint::new(config.metrics_token(), tls);
     let Some(wanted) = &config.metrics_listener else {
         return Ok(MetricsServer { endpoint, address: None, task: None });

@@ -31,7 +31,7 @@ use crate::connection::quotas::ConnectionQuotas;
 use crate::quorum::RunningQuorum;
 use crate::tls::Tls;
 
-pub use error::NodeError;
+pub use error::{CertificateError, NodeError};
 pub use recovery::{FormerVoter, RecoveryError, RecoveryPlan, StoppedNode};
 pub use start::controller_port::FILE as CONTROLLER_PORT_FILE;
 pub use start::{StartOptions, start, start_with};

@@ -81,7 +81,7 @@ impl StoppedNode {
     /// As at startup: if the node is running, or its directories or certificates cannot be used.
     pub fn open(runtime: &Runtime, config: &NodeConfig) -> Result<Self, RecoveryError> {
         let data = DataDirectories::open(runtime, config)?;
-        let links = Links::new(runtime, &config.links).map_err(RecoveryError)?;
+        let links = Links::new(runtime, &config.links).map_err(|error| RecoveryError(error.to_string()))?;
         let config = quorum::configuration(runtime, config, &data, &[], &links);
         Ok(Self { runtime: runtime.clone(), data, config })
     }

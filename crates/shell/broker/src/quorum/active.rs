@@ -215,7 +215,7 @@ impl ActiveController {
         let version = self.controller.image().features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
         let now_ms = replica.runtime.wall_clock_ms();
         let batches = records::encode(decision.records, version, decision.atomic, now_ms)
-            .map_err(|error| SubmitError::Unexpected(error.0))?;
+            .map_err(|error| SubmitError::Unexpected(error.to_string()))?;
         for batch in batches {
             self.append(replica, batch).await?;
         }

@@ -3,10 +3,15 @@
 use std::io;
 
 use headwater_base::{ErrorCode, Offset};
-use headwater_controller::ApiError;
 use headwater_controller::missing::{self, Missing};
+use headwater_controller::{ApiError, ApplyError};
 use headwater_log::LogError;
-use headwater_raft::{QuorumStateError, SnapshotId, StartError};
+use headwater_metadata::ReplayError;
+use headwater_protocol::{EncodeError, FrameError};
+use headwater_raft::control::ControlError;
+use headwater_raft::snapshot::SnapshotError;
+use headwater_raft::{MAX_BATCH_BYTES, QuorumStateError, SnapshotId, StartError};
+use headwater_records::{BatchError, RecordsError};
 
 /// Why the metadata log could not be loaded or the node could not become its leader. Nothing was served.
 #[derive(Debug, thiserror::Error)]
@@ -32,18 +37,18 @@ pub enum QuorumError {
     NoSnapshot {
         log_start_offset: Offset,
         /// The snapshots that are there but cannot be used, each with the reason.
-        damaged: Vec<(SnapshotId, String)>,
+        damaged: Vec<(SnapshotId, UnusableSnapshot)>,
     },
     /// This replica cannot join the quorum.
     #[error(transparent)]
     Raft(StartError),
     /// A metadata record cannot be decoded, or is inconsistent with earlier records.
-    #[error("metadata record at offset {offset}: {why}")]
+    #[error("metadata record at offset {offset}: {cause}")]
     Record {
         /// The record's offset in the metadata log.
         offset: Offset,
         /// The decoding or replay error.
-        why: String,
+        cause: InvalidRecord,
     },
     /// The cluster uses features that this version lacks. The list is never empty.
     #[error("{}{}", feature_lines(.0), missing::advice(.0))]
@@ -90,12 +95,61 @@ impl QuorumError {
     }
 }
 
-fn snapshot_errors(damaged: &[(SnapshotId, String)]) -> String {
+fn snapshot_errors(damaged: &[(SnapshotId, UnusableSnapshot)]) -> String {
     Vec::from_iter(damaged.iter().map(|(id, why)| format!("; {}: {why}", id.file_name()))).concat()
 }
 
 fn feature_lines(missing: &[Missing]) -> String {
     missing.iter().map(|feature| feature.to_string() + "\n").collect()
+}
+
+/// Why a metadata snapshot cannot be loaded.
+#[derive(Debug, thiserror::Error)]
+pub enum UnusableSnapshot {
+    #[error("the file is gone")]
+    Missing,
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    #[error(transparent)]
+    Format(#[from] SnapshotError),
+    #[error(transparent)]
+    Decode(#[from] FrameError),
+    #[error(transparent)]
+    Voters(#[from] ControlError),
+    #[error("record {index} of {count}: {cause}")]
+    Replay { index: usize, count: usize, cause: ReplayError },
+}
+
+/// Why a record of the metadata log cannot be read, applied or written to a snapshot.
+#[derive(Debug, thiserror::Error)]
+pub enum InvalidRecord {
+    #[error("the log ends inside a batch")]
+    Truncated,
+    #[error(transparent)]
+    Batch(#[from] BatchError),
+    #[error(transparent)]
+    Records(#[from] RecordsError),
+    #[error("no value")]
+    NoValue,
+    #[error(transparent)]
+    Decode(#[from] FrameError),
+    #[error(transparent)]
+    Control(#[from] ControlError),
+    #[error(transparent)]
+    Replay(#[from] ReplayError),
+    #[error(transparent)]
+    Apply(#[from] ApplyError),
+    #[error(transparent)]
+    Encode(#[from] EncodeFailure),
+}
+
+/// Why metadata records could not be encoded as record batches.
+#[derive(Debug, thiserror::Error)]
+pub enum EncodeFailure {
+    #[error("{name}: {cause}")]
+    Record { name: &'static str, cause: EncodeError },
+    #[error("{records} records take {bytes} bytes in one batch; {MAX_BATCH_BYTES} are allowed")]
+    TooLarge { records: usize, bytes: usize },
 }
 
 /// Why a controller operation failed. It had no effect, unless a variant says otherwise.

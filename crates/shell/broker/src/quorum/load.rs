@@ -15,7 +15,7 @@ use headwater_raft::{Now, Raft, RaftLog, SnapshotId, VoterHistory};
 use headwater_runtime::Disk;
 
 use super::config::QuorumConfig;
-use super::error::QuorumError;
+use super::error::{QuorumError, UnusableSnapshot};
 use super::metadata_loader::MetadataLoader;
 use super::metadata_log::MetadataLog;
 use super::storage;
@@ -44,7 +44,7 @@ pub(super) fn load(disk: Arc<dyn Disk>, config: &QuorumConfig, now: Now) -> Resu
     log.for_each_batch(from, log_end, |batch| {
         history
             .read(batch)
-            .map_err(|error| QuorumError::Record { offset: batch.base_offset, why: error.to_string() })
+            .map_err(|error| QuorumError::Record { offset: batch.base_offset, cause: error.into() })
     })?;
     let raft = Raft::start(config.raft.clone(), log, history, election, now).map_err(QuorumError::Raft)?;
     if raft.is_only_voter() {
@@ -102,7 +102,7 @@ fn load_snapshot(
         match load_one(disk, id, loader, history) {
             Ok(()) => return Ok(Some(id)),
             Err(why) => {
-                tracing::error!(snapshot = %id, why, "cannot use the metadata snapshot; trying an older one");
+                tracing::error!(snapshot = %id, why = why.to_string(), "cannot use the metadata snapshot; trying an older one");
                 damaged.push((id, why));
             }
         }
@@ -119,10 +119,10 @@ fn load_one(
     id: SnapshotId,
     loader: &mut MetadataLoader,
     history: &mut VoterHistory,
-) -> Result<(), String> {
+) -> Result<(), UnusableSnapshot> {
     let snapshot = storage::read_snapshot(disk, id)?;
     let mut restarted = history.clone();
-    restarted.restart_at(id.end_offset, snapshot.header.clone()).map_err(|error| error.to_string())?;
+    restarted.restart_at(id.end_offset, snapshot.header.clone())?;
     loader.load_snapshot(id, snapshot)?;
     *history = restarted;
     Ok(())
@@ -159,7 +159,7 @@ fn bootstrap(disk: &dyn Disk, config: &QuorumConfig, image: &Image) -> Result<Bo
     let first_snapshot = format!("{}/{}", headwater_raft::METADATA_DIR, SnapshotId::BOOTSTRAP.file_name());
     for path in [BOOTSTRAP_FILE_NAME, first_snapshot.as_str()] {
         let failed = |why: &str| QuorumError::Activation(format!("{path}: {why}"));
-        if let Some(stored) = storage::read_checkpoint(disk, path).map_err(|why| failed(&why))?
+        if let Some(stored) = storage::read_checkpoint(disk, path).map_err(|why| failed(&why.to_string()))?
             && (path == BOOTSTRAP_FILE_NAME || !stored.records.is_empty())
         {
             return Bootstrap::from_records(stored.records)

@@ -11,7 +11,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_raft::SnapshotId;
 use headwater_runtime::Tick;
 
-use super::error::QuorumError;
+use super::error::{QuorumError, UnusableSnapshot};
 use super::metadata_log::MetadataLog;
 use super::records;
 use super::replica::Replica;
@@ -106,13 +106,15 @@ impl MetadataLoader {
         log.for_each_batch(self.applied, until, |batch| {
             let base_offset = batch.base_offset;
             let records = if batch.is_control() { Ok(Vec::new()) } else { records::decode(batch) };
-            let records = records
-                .map_err(|(index, why)| QuorumError::Record { offset: base_offset + index as i64, why })?;
+            let records = records.map_err(|(index, cause)| QuorumError::Record {
+                offset: base_offset + index as i64,
+                cause,
+            })?;
             if let Some(standby) = &mut self.standby {
                 for (offset, record) in (base_offset.0..).map(Offset).zip(&records) {
                     standby
                         .apply(offset, record)
-                        .map_err(|error| QuorumError::Record { offset, why: error.to_string() })?;
+                        .map_err(|error| QuorumError::Record { offset, cause: error.into() })?;
                 }
             }
             let (last_offset, epoch) = (batch.last_offset(), batch.leader_epoch);
@@ -123,9 +125,8 @@ impl MetadataLoader {
 
     fn apply(&mut self, info: Batch, records: &[MetadataRecord], bytes: u64) -> Result<(), QuorumError> {
         let loaded = self.loader.load(info, records);
-        self.images.extend(
-            loaded.map_err(|(offset, error)| QuorumError::Record { offset, why: error.to_string() })?,
-        );
+        self.images
+            .extend(loaded.map_err(|(offset, error)| QuorumError::Record { offset, cause: error.into() })?);
         self.applied = info.last_offset + 1;
         self.progress.0 += bytes;
         Ok(())
@@ -141,7 +142,11 @@ impl MetadataLoader {
     }
 
     /// Replaces all state with a snapshot. Changes nothing if the snapshot is unusable.
-    pub(super) fn load_snapshot(&mut self, id: SnapshotId, snapshot: StoredSnapshot) -> Result<(), String> {
+    pub(super) fn load_snapshot(
+        &mut self,
+        id: SnapshotId,
+        snapshot: StoredSnapshot,
+    ) -> Result<(), UnusableSnapshot> {
         if id.end_offset == Offset::ZERO {
             return Ok(());
         }
@@ -149,7 +154,7 @@ impl MetadataLoader {
         let provenance = Provenance { offset: id.end_offset + -1, epoch: id.epoch, last_timestamp_ms };
         let count = snapshot.records.len();
         let loaded = self.loader.load_snapshot(provenance, snapshot.records);
-        let loaded = loaded.map_err(|(index, error)| format!("record {index} of {count}: {error}"))?;
+        let loaded = loaded.map_err(|(index, cause)| UnusableSnapshot::Replay { index, count, cause })?;
         if let Some(standby) = &mut self.standby {
             *standby = Controller::from_image(standby.config().clone(), loaded.image.clone());
         }

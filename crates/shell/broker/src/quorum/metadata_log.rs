@@ -12,7 +12,7 @@ use headwater_raft::{LogEnd, LogFailure, METADATA_DIR, RaftLog, SnapshotId};
 use headwater_records::{BatchError, BatchView, batches};
 use headwater_runtime::Disk;
 
-use super::error::QuorumError;
+use super::error::{InvalidRecord, QuorumError};
 
 /// How much is read at once when the log is loaded, in bytes; a larger batch is read whole.
 const READ_BYTES: u64 = 4 << 20;
@@ -163,11 +163,11 @@ impl MetadataLog {
                     Ok(batch) => batch,
                     // Stop at a batch that this read cut off; the next read begins with that batch.
                     Err(BatchError::Truncated { .. }) => break,
-                    Err(error) => return Err(QuorumError::Record { offset: next, why: error.to_string() }),
+                    Err(error) => return Err(QuorumError::Record { offset: next, cause: error.into() }),
                 };
                 batch
                     .verify_crc()
-                    .map_err(|error| QuorumError::Record { offset: next, why: error.to_string() })?;
+                    .map_err(|error| QuorumError::Record { offset: next, cause: error.into() })?;
                 next = batch.next_offset();
                 // Visit any batch that extends past `from`, even if it begins earlier, as the first batch after a snapshot may.
                 if next > from {
@@ -175,10 +175,7 @@ impl MetadataLog {
                 }
             }
             if next == before {
-                return Err(QuorumError::Record {
-                    offset: next,
-                    why: "the log ends inside a batch".to_owned(),
-                });
+                return Err(QuorumError::Record { offset: next, cause: InvalidRecord::Truncated });
             }
         }
         Ok(())

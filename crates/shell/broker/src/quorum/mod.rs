@@ -50,7 +50,7 @@ mod wiring;
 pub use config::QuorumConfig;
 pub use controller_channel::ControllerChannel;
 pub use driver::start;
-pub use error::{QuorumError, SubmitError};
+pub use error::{EncodeFailure, InvalidRecord, QuorumError, SubmitError, UnusableSnapshot};
 pub use foreign::ForeignCall;
 pub use handle::{QuorumHandle, RunningQuorum};
 pub use publish::Subscriber;

@@ -5,6 +5,8 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_raft::MAX_BATCH_BYTES;
 use headwater_records::{BatchBuilder, BatchOptions, BatchView, Scratch};
 
+use super::error::{EncodeFailure, InvalidRecord};
+
 /// The maximum number of metadata records in one batch (`QuorumController.MAX_RECORDS_PER_BATCH`).
 pub(crate) const MAX_RECORDS_PER_BATCH: usize = 10_000;
 /// The size in bytes at which non-atomic records start a new batch.
@@ -18,10 +20,6 @@ pub(crate) struct EncodedBatch {
     pub bytes: Vec<u8>,
     pub records: Vec<MetadataRecord>,
 }
-
-/// Why metadata records could not be encoded as record batches.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct EncodeFailure(pub String);
 
 /// Encodes metadata records in the versions that `metadata.version` requires, following any change of that feature within `records`. With
 /// `atomic` they form one batch; otherwise they are split into batches by size.
@@ -53,11 +51,9 @@ pub(crate) fn encode(
     }
     match batches.iter().find(|batch| batch.bytes.len() > MAX_BATCH_BYTES) {
         None => Ok(batches),
-        Some(batch) => Err(EncodeFailure(format!(
-            "{} records take {} bytes in one batch; {MAX_BATCH_BYTES} are allowed",
-            batch.records.len(),
-            batch.bytes.len()
-        ))),
+        Some(batch) => {
+            Err(EncodeFailure::TooLarge { records: batch.records.len(), bytes: batch.bytes.len() })
+        }
     }
 }
 
@@ -69,21 +65,21 @@ pub(crate) fn encode_one(
     let mut writer = headwater_protocol::Writer::new();
     record
         .encode_value(&mut writer, version.record_version(record))
-        .map_err(|error| EncodeFailure(format!("{}: {error}", record.name())))?;
+        .map_err(|cause| EncodeFailure::Record { name: record.name(), cause })?;
     Ok(writer.into_bytes())
 }
 
 /// Decodes a non-control batch. An error has the index of the bad record and the reason.
-pub(crate) fn decode(batch: &BatchView<'_>) -> Result<Vec<MetadataRecord>, (usize, String)> {
+pub(crate) fn decode(batch: &BatchView<'_>) -> Result<Vec<MetadataRecord>, (usize, InvalidRecord)> {
     let mut space = Vec::new();
     let iterator = batch
         .records(&mut Scratch::new(), &mut space, MAX_RECORDS_BYTES)
-        .map_err(|error| (0, error.to_string()))?;
+        .map_err(|error| (0, error.into()))?;
     let mut records = Vec::new();
     for (i, record) in iterator.enumerate() {
-        let record = record.map_err(|error| (i, error.to_string()))?;
-        let value = record.value.ok_or_else(|| (i, "no value".to_owned()))?;
-        records.push(MetadataRecord::decode_value(value).map_err(|error| (i, error.to_string()))?);
+        let record = record.map_err(|error| (i, error.into()))?;
+        let value = record.value.ok_or((i, InvalidRecord::NoValue))?;
+        records.push(MetadataRecord::decode_value(value).map_err(|error| (i, error.into()))?);
     }
     Ok(records)
 }
@@ -129,7 +125,7 @@ mod tests {
     fn an_atomic_batch_has_a_limit() {
         let large: Vec<_> = (0..300).map(|i| config(i, 30_000)).collect();
         let error = encode(large.clone(), MetadataVersion::DEFAULT, true, 7).expect_err("too large");
-        assert!(error.0.starts_with("300 records take 90"), "{error:?}");
+        assert!(error.to_string().starts_with("300 records take 90"), "{error:?}");
         assert_eq!(
             encode(large, MetadataVersion::DEFAULT, false, 7).expect("several").len(),
             9,

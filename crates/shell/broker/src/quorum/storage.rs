@@ -12,7 +12,7 @@ use headwater_raft::snapshot::{
 use headwater_raft::{ElectionState, METADATA_DIR, Membership, SnapshotId};
 use headwater_runtime::{Disk, OpenMode};
 
-use super::error::QuorumError;
+use super::error::{QuorumError, UnusableSnapshot};
 use super::records;
 use headwater_log::disk::{read_whole, replace_whole};
 
@@ -81,28 +81,31 @@ pub(crate) struct StoredSnapshot {
 ///
 /// # Errors
 /// Says what is wrong with the file or why it could not be read.
-pub(crate) fn read_snapshot(disk: &dyn Disk, id: SnapshotId) -> Result<StoredSnapshot, String> {
-    read_checkpoint(disk, &path(&id.file_name()))?.ok_or_else(|| "the file is gone".to_owned())
+pub(crate) fn read_snapshot(disk: &dyn Disk, id: SnapshotId) -> Result<StoredSnapshot, UnusableSnapshot> {
+    read_checkpoint(disk, &path(&id.file_name()))?.ok_or(UnusableSnapshot::Missing)
 }
 
 /// The records of a file in checkpoint format anywhere in the log directory; `None` if there is no such file.
 ///
 /// # Errors
 /// As [`read_snapshot`].
-pub(crate) fn read_checkpoint(disk: &dyn Disk, path: &str) -> Result<Option<StoredSnapshot>, String> {
-    let Some(bytes) = read_whole(disk, path, u64::MAX).map_err(|error| error.to_string())? else {
+pub(crate) fn read_checkpoint(
+    disk: &dyn Disk,
+    path: &str,
+) -> Result<Option<StoredSnapshot>, UnusableSnapshot> {
+    let Some(bytes) = read_whole(disk, path, u64::MAX)? else {
         return Ok(None);
     };
     decode_snapshot(&bytes).map(Some)
 }
 
 /// Decodes the header and metadata records from the bytes of a snapshot file; see [`read_checkpoint`].
-pub(crate) fn decode_snapshot(bytes: &[u8]) -> Result<StoredSnapshot, String> {
-    let mut reader = SnapshotReader::new(bytes).map_err(|error| error.to_string())?;
+pub(crate) fn decode_snapshot(bytes: &[u8]) -> Result<StoredSnapshot, UnusableSnapshot> {
+    let mut reader = SnapshotReader::new(bytes)?;
     let mut records = Vec::new();
-    while let Some(values) = reader.next_batch().map_err(|error| error.to_string())? {
+    while let Some(values) = reader.next_batch()? {
         for value in values {
-            records.push(MetadataRecord::decode_value(&value).map_err(|error| error.to_string())?);
+            records.push(MetadataRecord::decode_value(&value)?);
         }
     }
     Ok(StoredSnapshot { header: reader.header().clone(), records })
@@ -152,7 +155,7 @@ pub(crate) fn write_snapshot(
     let version = image.features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
     for record in image.records() {
         let value = records::encode_one(&record, version)
-            .map_err(|error| QuorumError::Record { offset: image.provenance.offset, why: error.0 })?;
+            .map_err(|error| QuorumError::Record { offset: image.provenance.offset, cause: error.into() })?;
         writer.append(&value);
         let bytes = writer.take_bytes();
         if !bytes.is_empty() {

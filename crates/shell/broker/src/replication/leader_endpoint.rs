@@ -1,12 +1,13 @@
 //! A follower's connection and requests to one leader (`RemoteLeaderEndPoint`).
 
+use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use headwater_base::config::host_port::HostPort;
 use headwater_base::config::node::ReplicaFetchValues;
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition, TopicPartition};
-use headwater_link::{Answer, Backoff, Destination, LinkConfig, Security};
+use headwater_link::{Answer, Backoff, Destination, LinkConfig, LinkError, Security};
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::messages::fetch_request::{
     FetchPartition, FetchRequest, FetchTopic, ForgottenTopic, ReplicaState,
@@ -18,9 +19,10 @@ use headwater_protocol::messages::list_offsets_request::{
 use headwater_protocol::messages::offset_for_leader_epoch_request::{
     OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic,
 };
-use headwater_protocol::{Message as _, Reader, Request};
+use headwater_protocol::{DecodeError, Message as _, Reader, Request};
 use headwater_replica::SessionRequest;
 use headwater_runtime::Runtime;
+use headwater_storage::RequestError;
 
 /// The defaults of `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
 const SETUP: (u64, u64) = (10_000, 30_000);
@@ -44,6 +46,30 @@ pub(super) struct Fetched {
     /// The decoded Fetch response, whose `Records::InPlace` positions are relative to the start of the response body.
     pub response: FetchResponse,
     pub answer: Arc<Answer>,
+}
+
+/// Why a request to a leader failed.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum LeaderError {
+    #[error("not connected")]
+    NotConnected,
+    #[error(transparent)]
+    Link(#[from] LinkError),
+    #[error("Fetch response: {0}")]
+    MalformedFetch(DecodeError),
+    #[error("the response names no partition")]
+    NoPartition,
+    #[error("{}", .0.name())]
+    Rejected(ErrorCode),
+}
+
+impl From<LeaderError> for RequestError {
+    fn from(error: LeaderError) -> Self {
+        match error {
+            LeaderError::Rejected(code) => Self::Rejected(code),
+            error => Self::Transport(io::Error::other(error)),
+        }
+    }
 }
 
 /// A connection to a leader, with one request in flight at a time.
@@ -96,7 +122,7 @@ impl LeaderEndpoint {
         broker_epoch: i64,
         values: &ReplicaFetchValues,
         version: MetadataVersion,
-    ) -> Result<Fetched, String> {
+    ) -> Result<Fetched, LeaderError> {
         let mut topics: Vec<FetchTopic> = Vec::new();
         for (id, position) in ask.changed {
             if topics.last().is_none_or(|topic| topic.topic_id != id.topic_id) {
@@ -127,7 +153,7 @@ impl LeaderEndpoint {
         let answer = self.ask(version.fetch_version(), request, values).await?;
         let mut reader = Reader::new(&answer.frame[answer.body..]).records_in_place();
         let response = FetchResponse::decode_message(&mut reader, answer.version)
-            .map_err(|error| format!("Fetch response: {error}"))?;
+            .map_err(LeaderError::MalformedFetch)?;
         Ok(Fetched { response, answer: Arc::new(answer) })
     }
 
@@ -139,7 +165,7 @@ impl LeaderEndpoint {
         bound: LogBound,
         values: &ReplicaFetchValues,
         version: MetadataVersion,
-    ) -> Result<Offset, String> {
+    ) -> Result<Offset, LeaderError> {
         let asked = ListOffsetsPartition {
             partition_index: partition.partition.0,
             current_leader_epoch: epoch.0,
@@ -151,12 +177,12 @@ impl LeaderEndpoint {
             ..ListOffsetsRequest::default()
         };
         let answer = self.ask(version.list_offsets_version(), request, values).await?;
-        let answer = answer.decode::<ListOffsetsRequest>().map_err(|error| error.to_string())?;
+        let answer = answer.decode::<ListOffsetsRequest>()?;
         let mut partitions = answer.topics.iter().flat_map(|topic| &topic.partitions);
-        let told = partitions.next().ok_or_else(|| "the response names no partition".to_owned())?;
+        let told = partitions.next().ok_or(LeaderError::NoPartition)?;
         match ErrorCode::from_code(told.error_code) {
             ErrorCode::None => Ok(Offset(told.offset)),
-            code => Err(code.name().to_owned()),
+            code => Err(LeaderError::Rejected(code)),
         }
     }
 
@@ -168,7 +194,7 @@ impl LeaderEndpoint {
         epoch: LeaderEpoch,
         wanted: LeaderEpoch,
         values: &ReplicaFetchValues,
-    ) -> Result<(LeaderEpoch, Offset), String> {
+    ) -> Result<(LeaderEpoch, Offset), LeaderError> {
         let partitions = vec![OffsetForLeaderPartition {
             partition: partition.partition.0,
             current_leader_epoch: epoch.0,
@@ -177,16 +203,16 @@ impl LeaderEndpoint {
         let topics = vec![OffsetForLeaderTopic { topic: partition.topic.clone(), partitions }];
         let request = OffsetForLeaderEpochRequest { replica_id: self.node_id.0, topics };
         let response = self.ask(OFFSET_FOR_LEADER_EPOCH_VERSION, request, values).await?;
-        let response = response.decode::<OffsetForLeaderEpochRequest>().map_err(|error| error.to_string())?;
+        let response = response.decode::<OffsetForLeaderEpochRequest>()?;
         let found = response
             .topics
             .iter()
             .flat_map(|topic| &topic.partitions)
             .next()
-            .ok_or("the response names no partition")?;
+            .ok_or(LeaderError::NoPartition)?;
         match ErrorCode::from_code(found.error_code) {
             ErrorCode::None => Ok((LeaderEpoch(found.leader_epoch), Offset(found.end_offset))),
-            code => Err(code.name().to_owned()),
+            code => Err(LeaderError::Rejected(code)),
         }
     }
 
@@ -195,17 +221,17 @@ impl LeaderEndpoint {
         version: i16,
         request: R,
         values: &ReplicaFetchValues,
-    ) -> Result<Answer, String> {
+    ) -> Result<Answer, LeaderError> {
         // No reconnect back-off here: the fetcher backs off after a failure.
         let link = self.destination.link(&self.runtime, &self.link, Backoff::new(0, 0));
-        let link = link.map_err(|_| "not connected".to_owned())?;
+        let link = link.map_err(|_| LeaderError::NotConnected)?;
         let deadline = self.runtime.now() + values.socket_timeout;
         let answer = async {
             link.ready().await?;
             let answer = link.send(version, &request, &[], deadline)?;
-            answer.await.map_err(|_| headwater_link::LinkError::closed())?
+            answer.await.map_err(|_| LinkError::closed())?
         };
-        answer.await.map_err(|error| error.to_string())
+        answer.await.map_err(LeaderError::Link)
     }
 }
 

@@ -13,6 +13,7 @@ use headwater_metadata::MetadataVersion;
 use headwater_remote::{LeaderLog, RemoteError, RemoteLogManager};
 use headwater_runtime::sync::Permits;
 use headwater_runtime::{LocalBoxFuture, Runtime, TaskHandle};
+use headwater_storage::RequestError;
 use headwater_storage::partition::Partition;
 
 use super::leader_endpoint::{LeaderEndpoint, LogBound};
@@ -30,7 +31,7 @@ pub(super) struct PartitionLeader {
 }
 
 impl LeaderLog for PartitionLeader {
-    fn remote_only(&mut self) -> LocalBoxFuture<'_, Result<Range<Offset>, String>> {
+    fn remote_only(&mut self) -> LocalBoxFuture<'_, Result<Range<Offset>, RequestError>> {
         let Self { endpoint, partition, epoch, values, version } = self;
         Box::pin(async move {
             let local_start =
@@ -43,8 +44,10 @@ impl LeaderLog for PartitionLeader {
     fn end_of_epoch(
         &mut self,
         epoch: LeaderEpoch,
-    ) -> LocalBoxFuture<'_, Result<(LeaderEpoch, Offset), String>> {
-        Box::pin(self.endpoint.end_of_epoch(&self.partition.name, self.epoch, epoch, &self.values))
+    ) -> LocalBoxFuture<'_, Result<(LeaderEpoch, Offset), RequestError>> {
+        Box::pin(async move {
+            Ok(self.endpoint.end_of_epoch(&self.partition.name, self.epoch, epoch, &self.values).await?)
+        })
     }
 }
 

@@ -26,7 +26,7 @@ use headwater_storage::log_directory::LogDirectory;
 use headwater_storage::partition::{FollowError, Following, LeaderOffsets, Partition, Purpose, Refetch};
 
 use super::Assignment;
-use super::leader_endpoint::{Fetched, LeaderEndpoint, LogBound};
+use super::leader_endpoint::{Fetched, LeaderEndpoint, LeaderError, LogBound};
 use super::partition_change::{Change, PartitionChange};
 use super::remote_restart::{PartitionLeader, RemoteRestarts};
 use crate::broker::Broker;
@@ -120,7 +120,7 @@ impl ReplicaFetcher {
                 }
                 Err(why) => {
                     self.machine.unanswered(now_ms);
-                    self.complain(&why);
+                    self.complain(&why.to_string());
                 }
             }
         }
@@ -144,7 +144,7 @@ impl ReplicaFetcher {
 
     /// Sends one Fetch request to the leader. Abandons a long poll and returns `None` if partitions are assigned meanwhile, because
     /// producers to those partitions are waiting for this replica.
-    async fn fetch(&mut self, ask: SessionRequest, wait_ms: i32) -> Option<Result<Fetched, String>> {
+    async fn fetch(&mut self, ask: SessionRequest, wait_ms: i32) -> Option<Result<Fetched, LeaderError>> {
         let (epoch, version) = (self.broker.broker_epoch(), self.version());
         let max_wait_ms = self.machine.max_wait_ms(wait_ms, self.now_ms());
         let values = ReplicaFetchValues { max_wait_ms, ..self.values };
@@ -283,6 +283,7 @@ impl ReplicaFetcher {
                 Ok(change) => change,
                 Err(why) => {
                     self.machine.pause(id, self.now_ms());
+                    let why = why.to_string();
                     tracing::info!(partition = %partition.name, why, "cannot list the leader's log start and end offsets");
                     return None;
                 }
@@ -367,7 +368,7 @@ impl ReplicaFetcher {
     }
 
     /// Handles OFFSET_OUT_OF_RANGE: decides how to continue from the leader's log start and end offsets.
-    async fn reset(&mut self, partition: &Partition, position: &Position) -> Result<Change, String> {
+    async fn reset(&mut self, partition: &Partition, position: &Position) -> Result<Change, LeaderError> {
         let (name, epoch, version) = (&partition.name, position.leader_epoch, self.version());
         let end = self.endpoint.offset(name, epoch, LogBound::Latest, &self.values, version).await?;
         let start = self.endpoint.offset(name, epoch, LogBound::Earliest, &self.values, version).await?;

@@ -38,6 +38,37 @@ type Content = (Option<Vec<u8>>, Option<Vec<u8>>);
 /// The keys and values that one log read found for dead-lettering, by offset, and the end of the offset range that the read covered.
 type RecordsByOffset = (BTreeMap<Offset, Content>, Offset);
 
+/// A write to a dead-letter topic failed.
+#[derive(Debug, thiserror::Error)]
+#[error("{topic}: {cause}")]
+pub(super) struct DeadLetterError {
+    pub(super) topic: String,
+    pub(super) cause: WriteError,
+}
+
+/// Why dead letters cannot be written.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum WriteError {
+    #[error("the name does not start with \"{prefix}\", or is that of an internal topic")]
+    ForbiddenName { prefix: String },
+    #[error("the topic does not exist")]
+    UnknownTopic,
+    #[error("the topic does not have {CONSENT}=true")]
+    NotEnabled,
+    #[error("the controller is not available to create the topic")]
+    NoController,
+    #[error("cannot create the topic: {}: {message}", .code.name())]
+    Create { code: ErrorCode, message: String },
+    #[error("the high watermark is behind")]
+    AboveHighWatermark,
+    #[error("cannot read the record: {}", .0.name())]
+    Fetch(ErrorCode),
+    #[error("cannot read the record: {0:?}")]
+    Read(WalkError),
+    #[error("{}", .0.name())]
+    Produce(ErrorCode),
+}
+
 struct DeadLetterRecord<'a> {
     offset: Offset,
     due: &'a DeadLetter,
@@ -52,14 +83,11 @@ struct Writer<'a> {
 }
 
 /// Writes a dead-letter record for each offset, and returns when all are committed.
-///
-/// # Errors
-/// The reason, for the log.
 pub(super) async fn write(
     source: &LeaderSharePartition,
     topic: &DeadLetterTopic,
     due: &[DeadLetter],
-) -> Result<(), String> {
+) -> Result<(), WriteError> {
     let destination = destination(&source.context, &topic.name, source.key.partition).await?;
     let writer = Writer { source, topic: &topic.name, destination };
     let (mut letters, mut bytes) = (Vec::new(), 0);
@@ -106,26 +134,26 @@ async fn destination(
     context: &ShareContext,
     name: &str,
     source: PartitionIndex,
-) -> Result<TopicIdPartition, String> {
+) -> Result<TopicIdPartition, WriteError> {
     let settings = context.server.config.groups();
     let prefix = &settings.share.dead_letter_topic_prefix;
     if !is_allowed_name(name, prefix) {
-        return Err(format!("the name does not start with \"{prefix}\", or is that of an internal topic"));
+        return Err(WriteError::ForbiddenName { prefix: prefix.clone() });
     }
     if settings.share.create_dead_letter_topics && context.server.image().topics.by_name(name).is_none() {
         create(context, name).await?;
     }
     let image = context.server.image();
-    let topic = image.topics.by_name(name).ok_or("the topic does not exist")?;
+    let topic = image.topics.by_name(name).ok_or(WriteError::UnknownTopic)?;
     if !context.accepts_dead_letters(name) {
-        return Err(format!("the topic does not have {CONSENT}=true"));
+        return Err(WriteError::NotEnabled);
     }
     let count = i32::try_from(topic.partition_count()).unwrap_or(i32::MAX).max(1);
     Ok(TopicIdPartition { topic_id: topic.id, partition: PartitionIndex(source.0 % count) })
 }
 
 /// Creates the topic with the cluster's default partition count and replication factor.
-async fn create(context: &ShareContext, name: &str) -> Result<(), String> {
+async fn create(context: &ShareContext, name: &str) -> Result<(), WriteError> {
     let topic = CreatableTopic {
         name: name.to_owned(),
         num_partitions: -1,
@@ -135,20 +163,17 @@ async fn create(context: &ShareContext, name: &str) -> Result<(), String> {
     };
     let request = CreateTopicsRequest { topics: vec![topic], ..CreateTopicsRequest::default() };
     let created = context.server.runtime.timeout(PRODUCE_TIMEOUT, context.server.quorum.ask(request)).await;
-    let response =
-        created.ok().and_then(Result::ok).ok_or("the controller is not available to create the topic")?;
+    let response = created.ok().and_then(Result::ok).ok_or(WriteError::NoController)?;
     match response.topics.into_iter().map(|it| (ErrorCode::from_code(it.error_code), it.error_message)).next()
     {
         None | Some((ErrorCode::None | ErrorCode::TopicAlreadyExists, _)) => Ok(()),
-        Some((error, why)) => {
-            Err(format!("cannot create the topic: {}: {}", error.name(), why.unwrap_or_default()))
-        }
+        Some((code, message)) => Err(WriteError::Create { code, message: message.unwrap_or_default() }),
     }
 }
 
 /// Reads the original records for dead letters, waiting if they must be downloaded from remote storage. Failing instead would restart the
 /// dead-letter write, which might never find all its records cached at once.
-async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<RecordsByOffset, String> {
+async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<RecordsByOffset, WriteError> {
     let (context, parked) = (&source.context, Arc::new(ParkedFetch::default()));
     loop {
         let (log, remote, park) = (Arc::clone(&source.log), context.remote.clone(), Arc::clone(&parked));
@@ -168,7 +193,7 @@ fn read_records(
     log: &Arc<Partition>,
     from: Offset,
     park: &Arc<ParkedFetch>,
-) -> Result<Option<RecordsByOffset>, String> {
+) -> Result<Option<RecordsByOffset>, WriteError> {
     let request = ReadRequest {
         from,
         max_bytes: BATCH_BYTES as u64,
@@ -189,10 +214,10 @@ fn read_records(
         _ if read.is_downloading => return Ok(None),
         // Fail if the high watermark has not reached the record: a new leader may not know yet that it is committed.
         (ErrorCode::None, None) if from >= read.high_watermark => {
-            return Err("the high watermark is behind".to_owned());
+            return Err(WriteError::AboveHighWatermark);
         }
         (ErrorCode::None | ErrorCode::OffsetOutOfRange, _) => return Ok(Some((records, end))),
-        (error, _) => return Err(format!("cannot read the record: {}", error.name())),
+        (error, _) => return Err(WriteError::Fetch(error)),
     };
     let mut walk = Walk::new(&slice, None, log.settings().topic.max_message_bytes);
     let mut copy = || -> Result<(), WalkError> {
@@ -209,14 +234,14 @@ fn read_records(
     match copy() {
         // If the original record is corrupt, still write its dead-letter record, but without the key and value.
         Ok(()) | Err(WalkError::Corrupt(_)) => Ok(Some((records, end))),
-        Err(error) => Err(format!("cannot read the record: {error:?}")),
+        Err(error) => Err(WriteError::Read(error)),
     }
 }
 
 impl Writer<'_> {
     /// Sends dead-letter records, halving a batch that is too large for the topic. A single oversized record is sent without the
     /// original key and value.
-    async fn send(&self, letters: &[DeadLetterRecord<'_>]) -> Result<(), String> {
+    async fn send(&self, letters: &[DeadLetterRecord<'_>]) -> Result<(), WriteError> {
         let mut parts = vec![(letters, true)];
         while let Some((part, with_copies)) = parts.pop() {
             if part.is_empty() {
@@ -228,7 +253,7 @@ impl Writer<'_> {
                     let (first, second) = part.split_at(part.len() / 2);
                     parts.extend([(second, part.len() > 1), (first, true)]);
                 }
-                Err(error) => return Err(error.name().to_owned()),
+                Err(error) => return Err(WriteError::Produce(error)),
             }
         }
         Ok(())

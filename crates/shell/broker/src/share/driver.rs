@@ -10,6 +10,7 @@ use headwater_runtime::{LineLimit, LocalBoxFuture, Tick};
 use headwater_share::state::{ReadStateSummary, WriteState};
 use headwater_share::{DeadLetter, StateWrite, client_error};
 
+use super::dead_letters::DeadLetterError;
 use super::load::{Stored, load};
 use super::settings::DeadLetterTopic;
 use super::{LeaderSharePartition, dead_letters};
@@ -24,7 +25,7 @@ struct Driver<'a> {
     partition: &'a LeaderSharePartition,
     stored: &'a Cell<Stored>,
     write: Option<LocalBoxFuture<'a, Result<(), ErrorCode>>>,
-    dead_letters: Option<LocalBoxFuture<'a, Result<(), String>>>,
+    dead_letters: Option<LocalBoxFuture<'a, Result<(), DeadLetterError>>>,
     lines: LineLimit,
     was_full: bool,
 }
@@ -191,20 +192,20 @@ impl<'a> Driver<'a> {
         &self,
         topic: Option<DeadLetterTopic>,
         letters: Vec<DeadLetter>,
-    ) -> LocalBoxFuture<'a, Result<(), String>> {
+    ) -> LocalBoxFuture<'a, Result<(), DeadLetterError>> {
         let partition = self.partition;
         Box::pin(async move {
             let Some(topic) = topic else { return Ok(()) };
             let written = dead_letters::write(partition, &topic, &letters).await;
             planted!(partition.context.server.runtime.planted(), ShareArchivesWithoutLetter, return Ok(()));
-            written.map_err(|why| format!("{}: {why}", topic.name))
+            written.map_err(|cause| DeadLetterError { topic: topic.name, cause })
         })
     }
 
-    fn dead_letters_completed(&mut self, outcome: &Result<(), String>) -> Result<(), ErrorCode> {
+    fn dead_letters_completed(&mut self, outcome: &Result<(), DeadLetterError>) -> Result<(), ErrorCode> {
         if let Err(why) = outcome {
             self.partition.context.metrics.dead_letter_failures.add_shared(1);
-            self.warn("cannot write dead letters; their records wait", why);
+            self.warn("cannot write dead letters; their records wait", &why.to_string());
         }
         self.partition
             .step(|active, now| (active.machine.dead_letters_completed(now, outcome.is_ok()), true))?;

@@ -1,6 +1,5 @@
 //! The TLS and SASL settings for this node's connections to other nodes.
 
-use std::fmt::Display;
 use std::io;
 use std::path::Path;
 use std::rc::Rc;
@@ -13,6 +12,7 @@ use headwater_runtime::{Runtime, Stream};
 use headwater_tls::{Authorities, ClientTerms, Connector, Identity, MAX_STORE_BYTES, Protocols};
 
 use super::contents;
+use super::error::TlsError;
 
 /// The security settings for outgoing connections.
 #[derive(Clone, Debug, Default)]
@@ -28,7 +28,7 @@ impl Links {
     ///
     /// # Errors
     /// If a store or TLS setting is unusable.
-    pub(crate) fn new(runtime: &Runtime, wanted: &NodeLinks) -> Result<Self, String> {
+    pub(crate) fn new(runtime: &Runtime, wanted: &NodeLinks) -> Result<Self, TlsError> {
         Ok(Self {
             brokers: LinkSecurity::new(runtime, &wanted.brokers)?,
             controllers: LinkSecurity::new(runtime, &wanted.controllers)?,
@@ -69,7 +69,7 @@ impl Encryption for CurrentEncryption {
 }
 
 impl LinkSecurity {
-    pub(super) fn new(runtime: &Runtime, wanted: &NodeLink) -> Result<Self, String> {
+    pub(super) fn new(runtime: &Runtime, wanted: &NodeLink) -> Result<Self, TlsError> {
         let encryption = wanted.encryption.as_ref().map(|it| Encrypting::new(runtime, it)).transpose()?;
         let login = wanted.login.clone().map(headwater_oauth::credential_source);
         Ok(Self { encryption: encryption.map(|it| Arc::new(ArcSwap::from_pointee(it))), login })
@@ -106,18 +106,17 @@ impl LinkSecurity {
 }
 
 impl Encrypting {
-    fn new(runtime: &Runtime, wanted: &LinkEncryption) -> Result<Self, String> {
-        let refused = |why: &dyn Display| format!("connections to other nodes: {why}");
+    fn new(runtime: &Runtime, wanted: &LinkEncryption) -> Result<Self, TlsError> {
         // Hash the key store and trust store files before loading them, so that the next renewal check detects a change made in between.
         let files = files(runtime, wanted);
         let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
         let identity = wanted.key_store.as_ref().map(|store| Identity::load(store, &read));
         let terms = ClientTerms {
             authorities: Authorities::load(wanted.trust_store.as_ref(), &read)
-                .map_err(|why| refused(&why))?,
-            identity: identity.transpose().map_err(|why| refused(&why))?,
+                .map_err(TlsError::InterNode)?,
+            identity: identity.transpose().map_err(TlsError::InterNode)?,
             protocols: Protocols::new(&wanted.versions, &wanted.cipher_suites)
-                .map_err(|why| refused(&why))?,
+                .map_err(TlsError::InterNode)?,
             checks_names: wanted.checks_names,
         };
         Ok(Self { connector: Connector::new(runtime, &terms), terms, made_of: wanted.clone(), files })

@@ -1,11 +1,11 @@
 //! TLS for listeners and for connections to other nodes. Certificates are loaded before any listener accepts.
 
+pub(crate) mod error;
 mod expiry;
 pub mod links;
 mod peers;
 pub(crate) mod renewal;
 
-use std::fmt::Display;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::Path;
 use std::sync::Arc;
@@ -16,6 +16,8 @@ use headwater_base::config::stores::Store;
 use headwater_runtime::Runtime;
 use headwater_security::PrincipalRules;
 use headwater_tls::{Acceptor, Authorities, Clients, Identity, MAX_STORE_BYTES, Names, Protocols, Validity};
+
+use error::{Incompatible, NoMappingRule, TlsError};
 
 /// The TLS configuration of a listener.
 #[derive(Clone, Debug)]
@@ -44,27 +46,25 @@ impl Tls {
     ///
     /// # Errors
     /// If the names change and the settings do not allow that.
-    pub(crate) fn check_next(&self, next: &Self) -> Result<(), String> {
+    pub(crate) fn check_next(&self, next: &Self) -> Result<(), Incompatible> {
         let (may_change_name, may_change_alternative_names) =
             (next.made_of.may_change_name, next.made_of.may_change_alternative_names);
         if (self.names.len() != next.names.len()) && !(may_change_name && may_change_alternative_names) {
             let (before, after) = (self.names.len(), next.names.len());
-            return Err(format!(
-                "Keystore entries do not match, existing store contains {before} entries, new store contains {after} entries"
-            ));
+            return Err(Incompatible::EntryCount { before, after });
         }
         for (before, after) in self.names.iter().zip(&next.names) {
             if !may_change_name && !before.subject.eq_ignore_ascii_case(&after.subject) {
-                return Err(format!(
-                    "Keystore DistinguishedName does not match: existing={}, new={}; ssl.allow.dn.changes=true allows it",
-                    before.subject, after.subject
-                ));
+                return Err(Incompatible::Subject {
+                    before: before.subject.clone(),
+                    after: after.subject.clone(),
+                });
             }
             if !may_change_alternative_names && !before.alternative.is_subset(&after.alternative) {
-                return Err(format!(
-                    "Keystore SubjectAltNames do not match: existing={:?}, new={:?}; ssl.allow.san.changes=true allows it",
-                    before.alternative, after.alternative
-                ));
+                return Err(Incompatible::AlternativeNames {
+                    before: before.alternative.clone(),
+                    after: after.alternative.clone(),
+                });
             }
         }
         Ok(())
@@ -74,10 +74,9 @@ impl Tls {
     ///
     /// # Errors
     /// If no mapping rule applies.
-    pub(crate) fn principal(&self, name: &str) -> Result<Principal, String> {
+    pub(crate) fn principal(&self, name: &str) -> Result<Principal, NoMappingRule> {
         let user = self.rules.user(name);
-        user.map(Principal::user)
-            .ok_or_else(|| format!("no rule of ssl.principal.mapping.rules applies to {name}"))
+        user.map(Principal::user).ok_or_else(|| NoMappingRule { name: name.to_owned() })
     }
 }
 
@@ -89,21 +88,20 @@ pub(crate) fn of_listener(
     runtime: &Runtime,
     config: &NodeConfig,
     listener: &str,
-) -> Result<Option<Tls>, String> {
+) -> Result<Option<Tls>, TlsError> {
     let Some(encryption) = config.encryption(listener) else { return Ok(None) };
-    let refused = |why: &dyn Display| format!("listener {listener}: {why}");
+    let refused = |cause| TlsError::Listener { listener: listener.to_owned(), cause };
     // Hash the key store and trust store files before loading them, so that the next renewal check detects a change made in between.
     let files = files(runtime, encryption);
     let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
-    let identity = Identity::load(&encryption.key_store, &read).map_err(|why| refused(&why))?;
-    let protocols =
-        Protocols::new(&encryption.versions, &encryption.cipher_suites).map_err(|why| refused(&why))?;
+    let identity = Identity::load(&encryption.key_store, &read).map_err(refused)?;
+    let protocols = Protocols::new(&encryption.versions, &encryption.cipher_suites).map_err(refused)?;
     let rules = PrincipalRules::parse(&encryption.principal_rules)
-        .map_err(|why| refused(&format!("ssl.principal.mapping.rules: {why}")))?;
+        .map_err(|cause| TlsError::PrincipalRules { listener: listener.to_owned(), cause })?;
     let clients = |asked: &ClientCertificates| {
         Authorities::load(Some(&asked.trust_store), &read).map(|it| Clients::new(&it, asked.are_required))
     };
-    let clients = encryption.clients.as_ref().map(clients).transpose().map_err(|why| refused(&why))?;
+    let clients = encryption.clients.as_ref().map(clients).transpose().map_err(refused)?;
     let acceptor = Acceptor::new(runtime, &identity, &protocols, clients);
     let (names, made_of) = (identity.names(), Arc::clone(encryption));
     Ok(Some(Tls { acceptor, rules, names, validity: identity.first_to_expire(), made_of, files }))

@@ -8,6 +8,7 @@ use headwater_runtime::Runtime;
 use headwater_tls::{ClientTerms, Connector, try_handshake};
 
 use super::Tls;
+use super::error::Incompatible;
 
 /// The server and client TLS settings of one inter-node listener.
 pub(super) struct PeerTls<'a> {
@@ -17,7 +18,11 @@ pub(super) struct PeerTls<'a> {
 
 /// # Errors
 /// Tests TLS handshakes with the current and the new certificates. The error says which handshake fails, and why.
-pub(super) fn check(runtime: &Runtime, current: &PeerTls<'_>, next: &PeerTls<'_>) -> Result<(), String> {
+pub(super) fn check(
+    runtime: &Runtime,
+    current: &PeerTls<'_>,
+    next: &PeerTls<'_>,
+) -> Result<(), Incompatible> {
     let connect = |client: &PeerTls<'_>, server: &PeerTls<'_>| {
         // Disable host name verification for the test handshake, because each node has its own host name.
         let connector = Connector::new(runtime, &ClientTerms { checks_names: false, ..client.link.clone() });
@@ -28,14 +33,7 @@ pub(super) fn check(runtime: &Runtime, current: &PeerTls<'_>, next: &PeerTls<'_>
     if connect(current, current).is_err() {
         return Ok(());
     }
-    for (client, server, what) in [
-        (current, next, "nodes with the current stores could not connect to this one"),
-        (next, current, "this node could not connect to nodes with the current stores"),
-        (next, next, "nodes with the new stores could not connect to each other"),
-    ] {
-        connect(client, server).map_err(|why| {
-            format!("{what}: {why}. To change the CA, first add the new one to the trust stores of all nodes")
-        })?;
-    }
-    Ok(())
+    connect(current, next).map_err(Incompatible::Inbound)?;
+    connect(next, current).map_err(Incompatible::Outbound)?;
+    connect(next, next).map_err(Incompatible::BetweenRenewed)
 }

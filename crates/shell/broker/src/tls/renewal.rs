@@ -12,6 +12,7 @@ use headwater_base::config::node::{NodeConfig, NodeLink};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::select2;
 
+use super::error::{Incompatible, RenewalError, TlsError, UpdateError};
 use super::expiry::ExpiryWarnings;
 use super::links::{LinkSecurity, Links};
 use super::peers::{self, PeerTls};
@@ -71,7 +72,8 @@ pub(crate) async fn follow(
                     }
                     refused.remove(connections);
                 }
-                Err(why) => {
+                Err(error) => {
+                    let why = error.to_string();
                     if refused.get(connections) != Some(&why) {
                         tracing::warn!(%why, "new certificates cannot be used; the previous ones stay");
                         refused.insert(connections.clone(), why);
@@ -93,7 +95,7 @@ pub(crate) async fn follow(
 
 impl ActiveTls {
     /// Loads the key stores and trust stores that `config` specifies for a listener name.
-    fn load(runtime: &Runtime, config: &NodeConfig, name: &str) -> Result<Self, String> {
+    fn load(runtime: &Runtime, config: &NodeConfig, name: &str) -> Result<Self, TlsError> {
         Ok(Self {
             listener: of_listener(runtime, config, name)?.map(|tls| Arc::new(ArcSwap::from_pointee(tls))),
             link: link_to(config, name).map(|wanted| LinkSecurity::new(runtime, wanted)).transpose()?,
@@ -101,7 +103,7 @@ impl ActiveTls {
     }
 
     /// Checks that the reloaded TLS configuration `next` may replace the active one, including for connections to other nodes.
-    fn check_next(&self, runtime: &Runtime, next: &Self, has_peers: bool) -> Result<(), String> {
+    fn check_next(&self, runtime: &Runtime, next: &Self, has_peers: bool) -> Result<(), Incompatible> {
         let (Some(before), Some(after)) = (&self.listener, &next.listener) else { return Ok(()) };
         let (before, after) = (before.load_full(), after.load_full());
         before.check_next(&after)?;
@@ -121,7 +123,7 @@ impl ActiveTls {
         config: &NodeConfig,
         name: &str,
         has_peers: bool,
-    ) -> Result<bool, String> {
+    ) -> Result<bool, RenewalError> {
         let (listener, link) = (
             self.listener.as_ref().zip(config.encryption(name)),
             self.link.as_ref().zip(link_to(config, name)),
@@ -133,7 +135,8 @@ impl ActiveTls {
             return Ok(false);
         }
         let next = Self::load(runtime, config, name)?;
-        self.check_next(runtime, &next, has_peers).map_err(|why| format!("listener {name}: {why}"))?;
+        self.check_next(runtime, &next, has_peers)
+            .map_err(|cause| RenewalError::Incompatible { listener: name.to_owned(), cause })?;
         if let (Some(current), Some(next)) = (&self.listener, &next.listener) {
             current.store(next.load_full());
         }
@@ -148,19 +151,18 @@ impl ActiveTls {
 ///
 /// # Errors
 /// If the new stores are unusable or incompatible.
-pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) -> Result<(), String> {
+pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) -> Result<(), UpdateError> {
     for listener in &next.listeners.bound {
         let name = &listener.name;
         let link = |config| link_to(config, name).map(|link| &link.encryption);
         if current.encryption(name) == next.encryption(name) && link(current) == link(next) {
             continue;
         }
-        let checked = ActiveTls::load(runtime, next, name).and_then(|next| {
-            // Skip the compatibility check against the current certificates if their files can no longer be loaded.
-            ActiveTls::load(runtime, current, name)
-                .map_or(Ok(()), |current| current.check_next(runtime, &next, true))
-        });
-        checked.map_err(|why| format!("Validation of dynamic config update of SSLFactory failed: {why}"))?;
+        let next = ActiveTls::load(runtime, next, name).map_err(UpdateError::Load)?;
+        // Skip the compatibility check against the current certificates if their files can no longer be loaded.
+        if let Ok(current) = ActiveTls::load(runtime, current, name) {
+            current.check_next(runtime, &next, true).map_err(UpdateError::Incompatible)?;
+        }
     }
     Ok(())
 }

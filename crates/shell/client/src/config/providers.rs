@@ -8,7 +8,7 @@
 //! | `${NAME:VARIABLE}` | `EnvVarConfigProvider` | an environment variable |
 
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::{Component, Path, PathBuf};
 
 use headwater_base::config::ConfigError;
@@ -142,23 +142,32 @@ fn replaced(
     Ok(whole)
 }
 
+/// Why a provider cannot look up a variable.
+#[derive(Debug, thiserror::Error)]
+enum LookupError {
+    #[error("Path is not supported for EnvVarConfigProvider, invalid value '{path}'")]
+    UnexpectedPath { path: String },
+    #[error("Could not read properties from file {path}: {cause}")]
+    Properties { path: String, cause: io::Error },
+    #[error("Could not read file {} for property {key}: {cause}", .file.display())]
+    File { file: PathBuf, key: String, cause: io::Error },
+}
+
 impl Provider {
     /// The value of a variable, if it exists.
-    fn value(&self, path: &str, key: &str) -> Result<Option<String>, String> {
+    fn value(&self, path: &str, key: &str) -> Result<Option<String>, LookupError> {
         match self {
             Self::Environment(_) if !path.is_empty() => {
-                Err(format!("Path is not supported for EnvVarConfigProvider, invalid value '{path}'"))
+                Err(LookupError::UnexpectedPath { path: path.to_owned() })
             }
             Self::Environment(names) => Ok(read_variable(key).filter(|_| names.is_match(key))),
             Self::File(allowed) | Self::Directory(allowed) if path.is_empty() || !allowed.has(path) => {
                 Ok(None)
             }
             Self::File(_) => {
-                let unreadable = |why: &dyn std::fmt::Display| {
-                    format!("Could not read properties from file {path}: {why}")
-                };
-                let bytes = read_file(Path::new(path), MAX_FILE_BYTES).map_err(|error| unreadable(&error))?;
-                Ok(properties::read(&bytes).map_err(|error| unreadable(&error))?.remove(key))
+                let unreadable = |cause| LookupError::Properties { path: path.to_owned(), cause };
+                let bytes = read_file(Path::new(path), MAX_FILE_BYTES).map_err(unreadable)?;
+                Ok(properties::read(&bytes).map_err(|error| unreadable(io::Error::other(error)))?.remove(key))
             }
             Self::Directory(_) => {
                 let file = Path::new(path).join(key);
@@ -166,14 +175,15 @@ impl Provider {
                 if file.file_name() != Some(key.as_ref()) {
                     return Ok(None);
                 }
-                let unreadable = |why: &dyn std::fmt::Display| {
-                    format!("Could not read file {} for property {key}: {why}", file.display())
-                };
+                let unreadable = |cause| LookupError::File { file: file.clone(), key: key.to_owned(), cause };
                 match read_file(&file, MAX_FILE_BYTES) {
-                    Ok(bytes) => String::from_utf8(bytes).map(Some).map_err(|error| unreadable(&error)),
+                    // `FromUtf8Error` holds the secret, so only its `Utf8Error` is kept.
+                    Ok(bytes) => String::from_utf8(bytes)
+                        .map(Some)
+                        .map_err(|error| unreadable(io::Error::other(error.utf8_error()))),
                     Err(error) => match error.kind() {
                         ErrorKind::NotFound | ErrorKind::IsADirectory | ErrorKind::NotADirectory => Ok(None),
-                        _ => Err(unreadable(&error)),
+                        _ => Err(unreadable(error)),
                     },
                 }
             }

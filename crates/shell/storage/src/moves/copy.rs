@@ -6,7 +6,7 @@ use headwater_base::Offset;
 use headwater_log::{AppendError, Log, LogError, OpenContext, dir};
 use headwater_replica::{LogEnd, truncation_offset};
 
-use super::{Failure, Move};
+use super::{AbortCause, Failure, Move};
 use crate::partition::{Copied, Swapped};
 
 /// Most bytes that are copied in one step.
@@ -27,9 +27,9 @@ pub(super) fn align(moving: &Move) -> Result<(), Failure> {
 pub(super) fn step(moving: &Move) -> Result<Option<u64>, Failure> {
     let (from, last_epoch) = with_log(moving, |log| Ok((log.log_end_offset(), log.latest_epoch())))?;
     let copied = moving.partition.copy_from(from, last_epoch, STEP_BYTES);
-    let copied = copied.map_err(|error| Failure::Source(error.to_string()))?;
+    let copied = copied.map_err(|error| Failure::Aborted(AbortCause::Read(error)))?;
     if matches!(copied, Copied::Closed) {
-        return Err(Failure::Source("the partition is offline".to_owned()));
+        return Err(Failure::Aborted(AbortCause::PartitionOffline));
     }
     with_log(moving, |log| match copied {
         Copied::Nothing | Copied::Closed => Ok(None),

@@ -4,7 +4,6 @@
 //! they run on an I/O thread; truncation can take seconds and runs without the partition's lock. In disk mode a follower syncs its
 //! records before it fetches again, because the next fetch acknowledges all records below its offset.
 
-use std::fmt;
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
@@ -13,7 +12,7 @@ use headwater_log::{AppendError, AsideKind, Log, LogError};
 use headwater_records::{BatchError, batches};
 use headwater_runtime::sync::{lock, oneshot};
 
-use super::{Committed, Partition, Refetch, Role, State, Wakes};
+use super::{Committed, Corruption, FollowError, Partition, Refetch, Role, State, Unavailable, Wakes};
 use crate::committer::Urgency;
 
 /// The leader's high watermark and log start offset.
@@ -47,33 +46,6 @@ pub enum Following {
     Syncing(oneshot::Receiver<Committed>),
     /// The replica cannot fetch: it is not a follower in this epoch, its log is being truncated, or its disk is full.
     Ended,
-}
-
-/// Why a follower's log operation failed, completely or partly.
-#[derive(Debug)]
-pub enum FollowError {
-    /// The role or the log end offset has changed since the fetch was sent.
-    Outdated,
-    /// The disk is full. The log directory has already logged the condition.
-    NoSpace,
-    /// The log is being moved, or a resource is exhausted. Retry later.
-    NotNow(String),
-    /// The records are damaged, or do not continue the log.
-    Corrupt(String),
-    /// The disk failed.
-    Storage(String),
-}
-
-impl fmt::Display for FollowError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            FollowError::Outdated => f.write_str("the partition has another role by now"),
-            FollowError::NoSpace => f.write_str("the disk is full"),
-            FollowError::NotNow(why) | FollowError::Corrupt(why) | FollowError::Storage(why) => {
-                f.write_str(why)
-            }
-        }
-    }
 }
 
 impl Partition {
@@ -142,7 +114,7 @@ impl Partition {
             let mut state = self.state();
             state.check_follows(self, epoch)?;
             if state.is_being_cut() {
-                return Err(FollowError::NotNow("the log is being cut".to_owned()));
+                return Err(FollowError::NotNow(Unavailable::Truncating));
             }
             if state.log.log_end_offset() != from {
                 return Err(FollowError::Outdated);
@@ -168,8 +140,8 @@ impl Partition {
                 self.directory().out_of_space(bytes);
                 FollowError::NoSpace
             }
-            AppendError::Log(error) => self.disk_failed("an append", &error),
-            error => FollowError::Corrupt(error.to_string()),
+            AppendError::Log(error) => self.disk_failed("an append", error),
+            error => FollowError::Corrupt(Corruption::Append(error)),
         })
     }
 
@@ -271,27 +243,27 @@ impl Partition {
             state.take_back(log)
         };
         wakes.wake();
-        done.map_err(|error| self.disk_failed("a truncation", &error))?;
+        done.map_err(|error| self.disk_failed("a truncation", error))?;
         let directory = self.directory();
         let written = directory.checkpoints.write(&*directory.disk, &[Arc::clone(self)]);
-        written.map_err(|error| self.disk_failed("a checkpoint", &error))
+        written.map_err(|error| self.disk_failed("a checkpoint", error))
     }
 
     /// Fails if the partition is about to switch to another log directory.
     pub(super) fn check_not_moving(&self) -> Result<(), FollowError> {
         let is_moving = lock(&self.queue).worker_running;
-        if is_moving { Err(FollowError::NotNow("the log is being moved".to_owned())) } else { Ok(()) }
+        if is_moving { Err(FollowError::NotNow(Unavailable::Moving)) } else { Ok(()) }
     }
 
-    pub(super) fn disk_failed(&self, what: &str, error: &LogError) -> FollowError {
-        if self.locate_damage(error) {
-            return FollowError::Corrupt(error.to_string());
+    pub(super) fn disk_failed(&self, what: &str, error: LogError) -> FollowError {
+        if self.locate_damage(&error) {
+            return FollowError::Corrupt(Corruption::LocalLog(error));
         }
         if error.is_passing() {
-            return FollowError::NotNow(error.to_string());
+            return FollowError::NotNow(Unavailable::Exhausted(error));
         }
         self.directory().fail(&format!("{}: {what} of a follower failed: {error}", self.name));
-        FollowError::Storage(error.to_string())
+        FollowError::Storage(error)
     }
 }
 
@@ -337,23 +309,21 @@ impl State {
 }
 
 /// Splits the complete, valid fetched batches up to leader epoch `epoch` into chunks that fit into a segment of `most` bytes.
-fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>, String> {
+fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>, Corruption> {
     let (mut pieces, mut begin, mut end) = (Vec::new(), 0, 0);
     for batch in batches(fetched) {
         let batch = match batch {
             Ok(batch) if batch.header().leader_epoch <= epoch => batch,
             Ok(batch) if end == 0 => {
                 let (offset, found) = (batch.header().base_offset, batch.header().leader_epoch);
-                return Err(format!(
-                    "the batch at offset {offset} has leader epoch {found}, but the current one is {epoch}"
-                ));
+                return Err(Corruption::NewerEpoch { offset, found, current: epoch });
             }
             Ok(_) | Err(BatchError::Truncated { .. }) => break,
-            Err(error) => return Err(format!("no batch at byte {end} of the response: {error}")),
+            Err(cause) => return Err(Corruption::Malformed { position: end, cause }),
         };
         batch
             .verify_crc()
-            .map_err(|error| format!("the batch at offset {}: {error}", batch.header().base_offset))?;
+            .map_err(|cause| Corruption::Checksum { offset: batch.header().base_offset, cause })?;
         let size = batch.bytes().len();
         if end > begin && end - begin + size > most {
             pieces.push(&fetched[begin..end]);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
-use headwater_log::{LogError, Repaired};
+use headwater_log::{LogError, RepairError, Repaired};
 
 use super::{Partition, Role, State};
 use crate::committer::Urgency;
@@ -70,11 +70,11 @@ impl Partition {
         let failed = |error: LogError| self.read_failed(&error.into());
         let repaired = match batches.map_err(failed)? {
             Some(batches) => self.run_repair(&repair, &batches).map_err(failed)?,
-            None => Repaired::Not("the marker of an earlier transaction may be in the range".to_owned()),
+            None => Repaired::Not(RepairError::MayContainMarker),
         };
         let damage = repair.damage();
         if let Repaired::Not(why) = repaired {
-            tracing::error!(partition = %self.name, %damage, why, "cannot accept the loss");
+            tracing::error!(partition = %self.name, %damage, why = why.to_string(), "cannot accept the loss");
             return Err(ErrorCode::PolicyViolation);
         }
         tracing::warn!(partition = %self.name, %damage, %end, "an operator has accepted the loss of records");

@@ -13,6 +13,7 @@
 mod append;
 mod compaction;
 mod counts;
+mod follow_error;
 mod follower;
 mod handover;
 mod integrity;
@@ -47,7 +48,8 @@ use crate::log_directory::LogDirectory;
 pub use crate::checkpoints::Stopped;
 pub use append::{Acks, AppendResult, Appended, DeferredAppends, PendingAppend, ProduceOptions, Refused};
 pub use counts::{Counts, PartitionStats};
-pub use follower::{FollowError, FollowerPosition, Following, LeaderOffsets};
+pub use follow_error::{Corruption, FollowError, Unavailable};
+pub use follower::{FollowerPosition, Following, LeaderOffsets};
 pub use handover::{HandoverOutcome, Impairment};
 pub use integrity::SegmentScrub;
 pub use leader::EligibleBrokers;

@@ -10,7 +10,7 @@ use headwater_log::{LogError, Repair, Repaired};
 use headwater_records::BatchHeader;
 use headwater_replica::{Evidence, LogEnd, Proof, Tail};
 
-use super::{FollowError, Following, LeaderOffsets, Partition, State};
+use super::{Corruption, FollowError, Following, LeaderOffsets, Partition, State};
 
 /// How long a follower pauses after fetching the last damaged range of its log without repairing it. Also the pause between two requests
 /// for the leader's log start offset.
@@ -144,7 +144,7 @@ impl Partition {
             return Ok(true);
         }
         drop(state);
-        let offset = boundary.map_err(|error| self.disk_failed("a read", &error))?;
+        let offset = boundary.map_err(|error| self.disk_failed("a read", error))?;
         tracing::info!(partition = %self.name, %offset, log_end = %end.offset, leader_epoch = %epoch,
             "log truncated: a compacted log is fetched again from its high watermark");
         self.truncate_as_follower(epoch, offset, now_ms).map(|()| false)
@@ -197,8 +197,8 @@ impl Partition {
             state.log.plan_repair(from).ok_or(FollowError::Outdated)?
         };
         let repaired = self.run_repair(&repair, fetched);
-        match repaired.map_err(|error| self.disk_failed("a repair", &error))? {
-            Repaired::Not(why) => return Err(FollowError::Corrupt(format!("cannot repair the log: {why}"))),
+        match repaired.map_err(|error| self.disk_failed("a repair", error))? {
+            Repaired::Not(why) => return Err(FollowError::Corrupt(Corruption::Repair(why))),
             Repaired::Partly => self.state().handover.repaired(false),
             Repaired::Completely => {
                 let directory = self.directory();

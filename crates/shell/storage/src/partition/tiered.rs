@@ -261,7 +261,7 @@ impl Partition {
         match advanced {
             Some(advanced) => advanced
                 .and_then(|_| self.checkpoint_log_start())
-                .map_err(|error| self.disk_failed("a checkpoint", &error))?,
+                .map_err(|error| self.disk_failed("a checkpoint", error))?,
             None => self.restart_as_follower(epoch, start, now_ms)?,
         }
         self.cut(epoch, prefix.offsets.end, |log| {

@@ -12,8 +12,8 @@ use headwater_metadata::Partition as Registration;
 use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchBuilder, BatchOptions};
 use headwater_storage::partition::{
-    Acks, FollowError, FollowerPosition, Following, Impairment, LeaderOffsets, Partition, ProduceOptions,
-    Purpose, ReadRequest, TransactionalBatch, sample,
+    Acks, Corruption, FollowError, FollowerPosition, Following, Impairment, LeaderOffsets, Partition,
+    ProduceOptions, Purpose, ReadRequest, TransactionalBatch, sample,
 };
 
 use crate::support::{TestPartition, fetch, now, records, with_one};
@@ -112,7 +112,10 @@ fn only_what_continues_the_log_in_this_epoch_is_appended() {
         let mut damaged = fetched(2, &[2]);
         *damaged.last_mut().expect("bytes") ^= 1;
         let corrupt = append(&one, 2, 2, &damaged, said(0, 0));
-        assert!(matches!(corrupt, Err(FollowError::Corrupt(_))), "{corrupt:?}");
+        assert!(
+            matches!(corrupt, Err(FollowError::Corrupt(Corruption::Checksum { offset: Offset(2), .. }))),
+            "{corrupt:?}"
+        );
         let cut_off = fetched(2, &[2, 2]);
         append(&one, 2, 2, &cut_off[..cut_off.len() - 3], said(0, 0)).expect("the first one is whole");
         assert_eq!(position(&one.partition, 2).await.log_end_offset, Offset(3));

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{LeaderEpoch, NodeId, Offset};
-use headwater_storage::{housekeeping, moves};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset};
+use headwater_storage::{RequestError, housekeeping, moves};
 
 use crate::follower::{fetched, follow, said};
 use crate::support::{now, with_node};
@@ -64,7 +64,7 @@ fn a_move_ends_where_the_controller_refuses_it() {
         let (source, target) = (partition.directory(), node.storage.data.all().nth(1).cloned().unwrap());
         moves::alter(&node.storage, &partition, &target).await.expect("begun");
         for assignment in node.storage.moves.assignments().await {
-            assignment.answer(Err("no".to_owned()));
+            assignment.answer(Err(RequestError::Rejected(ErrorCode::StaleBrokerEpoch)));
         }
         node.runtime.sleep(Duration::from_secs(5)).await;
         assert!(node.storage.moves.all().is_empty());

@@ -31,6 +31,16 @@ impl Batch {
     }
 }
 
+/// Two nodes have committed different batches with overlapping offsets.
+#[derive(Debug, thiserror::Error)]
+#[error("node {first} has committed {known:?}, and node {node} {batch:?}")]
+pub(super) struct Divergence {
+    first: NodeId,
+    known: Batch,
+    node: NodeId,
+    batch: Batch,
+}
+
 #[derive(Default)]
 pub(super) struct CommittedBatches {
     batches: BTreeMap<Offset, (Batch, NodeId)>,
@@ -59,7 +69,7 @@ impl CommittedBatches {
         node: NodeId,
         header: &BatchHeader,
         compacted: bool,
-    ) -> Result<(), String> {
+    ) -> Result<(), Divergence> {
         let batch = Batch {
             base: header.base_offset,
             end: header.next_offset(),
@@ -73,7 +83,7 @@ impl CommittedBatches {
         match self.batches.range(..batch.end).next_back() {
             Some((_, (known, _))) if *known == batch => Ok(()),
             Some((_, (known, first))) if known.end > batch.base => {
-                Err(format!("node {first} has committed {known:?}, and node {node} {batch:?}"))
+                Err(Divergence { first: *first, known: *known, node, batch })
             }
             _ => {
                 self.batches.insert(batch.base, (batch, node));

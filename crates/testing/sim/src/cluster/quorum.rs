@@ -61,9 +61,10 @@ impl QuorumWatch {
                 .map_while(Result::ok)
                 .filter(|it| it.base_offset > before && it.base_offset <= last)
             {
-                self.ledger
-                    .enter(node, batch.header(), false)
-                    .map_err(|what| Violation { invariant: "metadata_committed_stays", what })?;
+                self.ledger.enter(node, batch.header(), false).map_err(|error| Violation {
+                    invariant: "metadata_committed_stays",
+                    what: error.to_string(),
+                })?;
             }
         }
         let first = self.images.entry(last).or_insert_with(|| image.clone());

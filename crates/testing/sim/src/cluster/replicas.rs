@@ -235,7 +235,9 @@ impl ObservedPartition {
                         batch.base_offset
                     )));
                 }
-                self.ledger.enter(node, batch.header(), compacted).map_err(differs)?;
+                self.ledger
+                    .enter(node, batch.header(), compacted)
+                    .map_err(|error| differs(error.to_string()))?;
                 self.markers.follow(&batch)?;
                 from = batch.next_offset();
             }

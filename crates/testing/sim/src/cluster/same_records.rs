@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_base::Offset;
-use headwater_records::{Scratch, batches, crc32c};
+use headwater_records::{BatchError, RecordsError, Scratch, batches, crc32c};
 use headwater_storage::partition::Partition;
 
 use super::convergence::replicas;
@@ -67,29 +67,44 @@ fn views(logs: Vec<Vec<ServedRecord>>, is_compacted: bool) -> Vec<BTreeSet<Serve
     logs.into_iter().map(last_of_each_key).collect()
 }
 
+/// Why a replica's committed records cannot be read.
+#[derive(Debug, thiserror::Error)]
+enum ReadError {
+    #[error("the replica is offline")]
+    Offline,
+    #[error("offset {0} cannot be read")]
+    Unreadable(Offset),
+    #[error("no batch is served at offset {0}")]
+    NoBatch(Offset),
+    #[error("the batch at {offset}: {cause}")]
+    Checksum { offset: Offset, cause: BatchError },
+    #[error(transparent)]
+    Records(#[from] RecordsError),
+}
+
 /// The committed records from `start` on.
-fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>, String> {
-    let end = replica.standing().ok_or("the replica is offline")?.high_watermark;
+fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>, ReadError> {
+    let end = replica.standing().ok_or(ReadError::Offline)?.high_watermark;
     let (mut served, mut from) = (Vec::new(), start);
     let (mut scratch, mut space) = (Scratch::new(), Vec::new());
     while from < end {
-        let bytes = read(replica, from).ok_or_else(|| format!("offset {from} cannot be read"))?;
+        let bytes = read(replica, from).ok_or(ReadError::Unreadable(from))?;
         let before = from;
         for batch in batches(&bytes).map_while(Result::ok) {
-            batch.verify_crc().map_err(|error| format!("the batch at {}: {error}", batch.base_offset))?;
+            batch.verify_crc().map_err(|cause| ReadError::Checksum { offset: batch.base_offset, cause })?;
             from = batch.next_offset();
             if batch.is_control() {
                 continue;
             }
-            for record in batch.records(&mut scratch, &mut space, MAX_BATCH).map_err(|it| it.to_string())? {
-                let record = record.map_err(|error| error.to_string())?;
+            for record in batch.records(&mut scratch, &mut space, MAX_BATCH)? {
+                let record = record?;
                 let (key, value) = (record.key.map(crc32c), record.value.map(crc32c));
                 let is_transactional = batch.is_transactional();
                 served.push(ServedRecord { offset: record.offset, key, value, is_transactional });
             }
         }
         if from <= before {
-            return Err(format!("no batch is served at offset {before}"));
+            return Err(ReadError::NoBatch(before));
         }
     }
     served.retain(|record| record.offset >= start);

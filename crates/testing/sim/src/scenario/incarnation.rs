@@ -5,6 +5,7 @@ use std::time::Duration;
 use headwater_runtime::Runtime;
 
 use super::World;
+use super::stuck::Stuck;
 use crate::faults::{self, Termination};
 use crate::history::End;
 use crate::server::Phase;
@@ -179,14 +180,14 @@ async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
 ///
 /// # Errors
 /// If the shutdown fails.
-pub(super) async fn stop(world: &mut World) -> Result<(), String> {
+pub(super) async fn stop(world: &mut World) -> Result<(), Stuck> {
     world.server.stop();
     if wait_for_stop(&world.sim.driver(), world).await {
         let then_power_loss = world.random.chance(2);
         stopped(world, then_power_loss);
         Ok(())
     } else {
-        Err(format!("the node does not shut down cleanly: {:?}", world.server.phase()))
+        Err(Stuck::Shutdown(world.server.phase()))
     }
 }
 

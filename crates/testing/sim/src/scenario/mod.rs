@@ -6,6 +6,7 @@
 //! ```
 
 mod incarnation;
+mod stuck;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -26,6 +27,7 @@ use crate::workload::groups;
 use crate::workload::last_read::read_all;
 use crate::workload::topics::{NewTopic, create};
 use crate::workload::{Stage, Switch, Topic, audit, consumer, moves, producer, retention, transactions};
+use stuck::Stuck;
 
 /// The first number assigned to the simulated producers that write to short-lived topics.
 const PASSING_PRODUCERS: u32 = 1_000;
@@ -231,7 +233,7 @@ async fn play(mut world: World) {
     }
     let rested = rest(&mut world, &switch, workloads, &kept).await;
     if let Err(what) = rested {
-        world.history.borrow_mut().stuck.push(what);
+        world.history.borrow_mut().stuck.push(what.to_string());
     }
     switch.set(Stage::Over);
 }
@@ -242,7 +244,7 @@ async fn rest(
     switch: &Switch,
     workloads: Vec<TaskHandle<()>>,
     kept: &Rc<RefCell<Vec<Topic>>>,
-) -> Result<(), String> {
+) -> Result<(), Stuck> {
     let runtime = world.sim.driver();
     let transacts = world.transactions.is_some();
     let topics_at_least = workloads.len() - usize::from(transacts);
@@ -260,7 +262,7 @@ async fn rest(
         }
     };
     let ended = runtime.timeout(REST, ending).await;
-    ended.map_err(|_| format!("clients do not finish; the node: {:?}", world.server.phase()))?;
+    ended.map_err(|_| Stuck::Clients(world.server.phase()))?;
     let topics = kept.borrow().clone();
     read(world, &topics).await?;
     incarnation::stop(world).await?;
@@ -271,32 +273,30 @@ async fn rest(
 }
 
 /// Waits for log directory moves and retention to finish.
-async fn settle(world: &World, topics: &[Topic]) -> Result<(), String> {
+async fn settle(world: &World, topics: &[Topic]) -> Result<(), Stuck> {
     let settling = async {
         moves::look(&world.client, topics).await?;
         retention::settle(&world.client, topics).await
     };
     let settled = world.sim.driver().timeout(REST, settling).await;
-    settled
-        .map_err(|_| "moves between directories do not finish".to_owned())?
-        .map_err(|lost| format!("describing the log directories: {lost}"))
+    settled.map_err(|_| Stuck::MovesTimedOut)?.map_err(Stuck::DescribeLogDirs)
 }
 
-async fn serving(world: &World) -> Result<(), String> {
+async fn serving(world: &World) -> Result<(), Stuck> {
     let runtime = world.sim.driver();
     let waiting = async {
         loop {
             match world.server.phase() {
                 Phase::Serving => return Ok(()),
-                Phase::Failed(why) => return Err(format!("the node does not start: {why}")),
+                Phase::Failed(reason) => return Err(Stuck::StartFailed { reason }),
                 _ => runtime.sleep(POLL_INTERVAL).await,
             }
         }
     };
-    runtime.timeout(REST, waiting).await.map_err(|_| "the node does not start in time".to_owned())?
+    runtime.timeout(REST, waiting).await.map_err(|_| Stuck::StartTimedOut)?
 }
 
-async fn read(world: &World, topics: &[Topic]) -> Result<(), String> {
+async fn read(world: &World, topics: &[Topic]) -> Result<(), Stuck> {
     let runtime = world.sim.driver();
     let reading = async {
         read_all(&world.client, topics).await?;
@@ -308,8 +308,7 @@ async fn read(world: &World, topics: &[Topic]) -> Result<(), String> {
         audit::audit(&world.client).await
     };
     let read = runtime.timeout(REST, reading).await;
-    read.map_err(|_| "the final reader does not finish".to_owned())?
-        .map_err(|lost| format!("the final reader: {lost}"))
+    read.map_err(|_| Stuck::ReadTimedOut)?.map_err(Stuck::ReadFailed)
 }
 
 fn start_workloads(

@@ -1,6 +1,6 @@
 //! Generates the simulation's records. Each encodes its topic id, partition, producer and serial number, so that readers can identify it.
 
-use headwater_base::{ProducerEpoch, ProducerId, Uuid};
+use headwater_base::{Offset, ProducerEpoch, ProducerId, Uuid};
 use headwater_records::{
     BatchBuilder, BatchError, BatchOptions, BatchView, Codec, Compression, Header, RecordsError, Scratch,
     batches, crc32c,
@@ -150,29 +150,40 @@ pub fn random_codec(random: &mut Random, with_zstd: bool) -> Codec {
     CODECS[random.below(count as u64) as usize]
 }
 
+/// Why a fetched batch cannot be decoded.
+#[derive(Debug, thiserror::Error)]
+pub enum CorruptBatch {
+    #[error(transparent)]
+    Header(BatchError),
+    #[error("batch at {offset}: {cause}")]
+    Checksum { offset: Offset, cause: BatchError },
+    #[error("batch at {offset}: {cause}")]
+    Records { offset: Offset, cause: RecordsError },
+}
+
 /// Decodes fetched batches, of which the last may be truncated. Also returns the offset after the last batch, which after compaction
 /// need not follow the last record.
 ///
 /// # Errors
-/// A description of the corruption.
+/// If a batch is corrupt.
 pub fn decode(
     bytes: &[u8],
     place: PartitionId,
     incarnation: usize,
-) -> Result<(Vec<ConsumedRecord>, i64), String> {
+) -> Result<(Vec<ConsumedRecord>, i64), CorruptBatch> {
     decode_chosen(bytes, place, incarnation, |_| true)
 }
 
 /// Like [`decode`], but only for the batches that `choose` accepts.
 ///
 /// # Errors
-/// A description of the corruption.
+/// If a batch is corrupt.
 pub fn decode_chosen(
     bytes: &[u8],
     place: PartitionId,
     incarnation: usize,
     mut choose: impl FnMut(&BatchView<'_>) -> bool,
-) -> Result<(Vec<ConsumedRecord>, i64), String> {
+) -> Result<(Vec<ConsumedRecord>, i64), CorruptBatch> {
     let (mut seen, mut next) = (Vec::new(), 0);
     let (mut scratch, mut space) = (Scratch::new(), Vec::new());
     for batch in batches(bytes) {
@@ -180,12 +191,12 @@ pub fn decode_chosen(
             Ok(batch) => batch,
             // As in Kafka, a response may end with a partial batch at its size limit.
             Err(BatchError::Truncated { .. }) => break,
-            Err(error) => return Err(error.to_string()),
+            Err(error) => return Err(CorruptBatch::Header(error)),
         };
-        batch.verify_crc().map_err(|error| format!("batch at {}: {error}", batch.base_offset))?;
+        batch.verify_crc().map_err(|cause| CorruptBatch::Checksum { offset: batch.base_offset, cause })?;
         if choose(&batch) {
             records(&batch, place, incarnation, &mut scratch, &mut space, &mut seen)
-                .map_err(|error| format!("batch at {}: {error}", batch.base_offset))?;
+                .map_err(|cause| CorruptBatch::Records { offset: batch.base_offset, cause })?;
         }
         next = batch.next_offset().0;
     }

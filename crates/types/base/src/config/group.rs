@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::definition::Definition;
 use super::node;
 use super::rows;
-use super::value::Value;
+use super::value::{ConfigError, Value};
 
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+const DEAD_LETTER_PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
 const ASSIGNOR: &str = "streams.assignor.name";
 const ASSIGNORS: &str = "group.streams.assignors";
 const RACK_AWARE_TAGS: &str = "streams.rack.aware.assignment.tags";
@@ -58,22 +59,51 @@ const BOUNDED: &[(&str, &str, &str)] = &[
     ("streams", "num.warmup.replicas", "warmup.replicas"),
 ];
 
+/// Why a group's configuration is invalid, with Kafka's message for `INVALID_CONFIG`.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages describe the variants")]
+pub enum GroupConfigError {
+    #[error("Unknown group config name: {name}")]
+    Unknown { name: String },
+    #[error(transparent)]
+    Value(#[from] ConfigError),
+    #[error("{RACK_AWARE_TAGS} must not contain duplicate tag keys.")]
+    DuplicateTags,
+    #[error("{name} must be in the range {min} to {max} inclusive.")]
+    OutOfRange { name: String, min: i64, max: i64 },
+    #[error("{name} must be greater than or equal to {min}")]
+    BelowMinimum { name: String, min: i64 },
+    #[error("{name} must be less than or equal to {max}")]
+    AboveMaximum { name: String, max: i64 },
+    #[error("{ASSIGNOR} '{assignor}' is not a registered task assignor. Registered assignors are: [{}].", .registered.join(", "))]
+    UnknownAssignor { assignor: String, registered: Vec<String> },
+    #[error("{session} must be greater than {heartbeat}")]
+    SessionTimeoutTooShort { session: String, heartbeat: String },
+    #[error("{DEAD_LETTER_TOPIC}: DLQ topic name must not start with '__'")]
+    InternalDeadLetterTopic,
+    #[error("{DEAD_LETTER_TOPIC} must start with \"{prefix}\", the value of {DEAD_LETTER_PREFIX}")]
+    DeadLetterTopicWithoutPrefix { prefix: String },
+}
+
 /// Validates a group's configuration. `node` returns the effective value of a node setting.
 ///
 /// # Errors
-/// Kafka's error message (error code `INVALID_CONFIG`).
-pub fn validate_all(configs: &BTreeMap<String, String>, node: &dyn Fn(&str) -> Value) -> Result<(), String> {
+/// The first rule that the configuration violates.
+pub fn validate_all(
+    configs: &BTreeMap<String, String>,
+    node: &dyn Fn(&str) -> Value,
+) -> Result<(), GroupConfigError> {
     if let Some(name) = configs.keys().find(|name| definition(name).is_none()) {
-        return Err(format!("Unknown group config name: {name}"));
+        return Err(GroupConfigError::Unknown { name: name.clone() });
     }
     let mut seen = BTreeSet::new();
     if configs.get(RACK_AWARE_TAGS).is_some_and(|tags| !tags.split(',').all(|tag| seen.insert(tag.trim()))) {
-        return Err(format!("{RACK_AWARE_TAGS} must not contain duplicate tag keys."));
+        return Err(GroupConfigError::DuplicateTags);
     }
     let mut values = BTreeMap::new();
     for row in definitions() {
         let value = match configs.get(row.name) {
-            Some(text) => row.parse(text).map_err(|error| error.0)?,
+            Some(text) => row.parse(text)?,
             None => default(row, node),
         };
         values.insert(row.name.to_owned(), value);
@@ -93,32 +123,29 @@ pub fn validate_all(configs: &BTreeMap<String, String>, node: &dyn Fn(&str) -> V
         && let Value::List(registered) = node(ASSIGNORS)
         && !registered.iter().any(|name| name == assignor)
     {
-        let registered = registered.join(", ");
-        return Err(format!(
-            "{ASSIGNOR} '{assignor}' is not a registered task assignor. Registered assignors are: [{registered}]."
-        ));
+        return Err(GroupConfigError::UnknownAssignor { assignor: assignor.to_owned(), registered });
     }
     for kind in ["consumer", "share", "streams"] {
         let (session, heartbeat) =
             (format!("{kind}.session.timeout.ms"), format!("{kind}.heartbeat.interval.ms"));
         if number(&session) <= number(&heartbeat) {
-            return Err(format!("{session} must be greater than {heartbeat}"));
+            return Err(GroupConfigError::SessionTimeoutTooShort { session, heartbeat });
         }
     }
     check_dead_letter_topic(&values[DEAD_LETTER_TOPIC].to_string(), node)
 }
 
 /// Checks a group setting against the node's minimum and maximum. A bound is null if the node has no such setting.
-fn check_bounds(name: &str, value: i64, min: &Value, max: &Value) -> Result<(), String> {
+fn check_bounds(name: &str, value: i64, min: &Value, max: &Value) -> Result<(), GroupConfigError> {
     match (min, max) {
         (Value::Integer(min), Value::Integer(max)) if !(*min..=*max).contains(&value) => {
-            Err(format!("{name} must be in the range {min} to {max} inclusive."))
+            Err(GroupConfigError::OutOfRange { name: name.to_owned(), min: *min, max: *max })
         }
         (Value::Integer(min), _) if value < *min => {
-            Err(format!("{name} must be greater than or equal to {min}"))
+            Err(GroupConfigError::BelowMinimum { name: name.to_owned(), min: *min })
         }
         (_, Value::Integer(max)) if value > *max => {
-            Err(format!("{name} must be less than or equal to {max}"))
+            Err(GroupConfigError::AboveMaximum { name: name.to_owned(), max: *max })
         }
         _ => Ok(()),
     }
@@ -126,14 +153,13 @@ fn check_bounds(name: &str, value: i64, min: &Value, max: &Value) -> Result<(), 
 
 /// Rejects a dead-letter topic name that is internal or lacks the configured prefix. The broker writes to it with its own permissions, so
 /// a group must not choose an arbitrary topic.
-fn check_dead_letter_topic(topic: &str, node: &dyn Fn(&str) -> Value) -> Result<(), String> {
-    const PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
-    let prefix = node(PREFIX).to_string();
+fn check_dead_letter_topic(topic: &str, node: &dyn Fn(&str) -> Value) -> Result<(), GroupConfigError> {
+    let prefix = node(DEAD_LETTER_PREFIX).to_string();
     if topic.starts_with("__") {
-        return Err(format!("{DEAD_LETTER_TOPIC}: DLQ topic name must not start with '__'"));
+        return Err(GroupConfigError::InternalDeadLetterTopic);
     }
     if !topic.is_empty() && !topic.starts_with(&prefix) {
-        return Err(format!("{DEAD_LETTER_TOPIC} must start with \"{prefix}\", the value of {PREFIX}"));
+        return Err(GroupConfigError::DeadLetterTopicWithoutPrefix { prefix });
     }
     Ok(())
 }
@@ -145,7 +171,7 @@ mod tests {
     fn refusal(pairs: &[(&str, &str)]) -> Option<String> {
         let configs = pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         let node = |name: &str| node::definition(name).map_or(Value::Null, Definition::default_value);
-        validate_all(&configs, &node).err()
+        validate_all(&configs, &node).err().map(|error| error.to_string())
     }
 
     #[test]

@@ -38,7 +38,7 @@ pub fn parse(text: &str) -> Result<LoginModule, ConfigError> {
     let mut tokens = Tokens(text.chars().peekable());
     let mut modules = Vec::new();
     while let Some(token) = tokens.next() {
-        modules.push(module(token, &mut tokens).map_err(ConfigError)?);
+        modules.push(module(token, &mut tokens).map_err(|error| ConfigError(error.to_string()))?);
     }
     match modules.len() {
         0 => Err(ConfigError("Login module not specified in JAAS config".to_owned())),
@@ -49,25 +49,39 @@ pub fn parse(text: &str) -> Result<LoginModule, ConfigError> {
     }
 }
 
-fn module(class: Token, tokens: &mut Tokens<'_>) -> Result<LoginModule, String> {
+/// Why a login module cannot be parsed. A field that could be part of a secret holds [`HIDDEN`] instead.
+#[derive(Debug, thiserror::Error)]
+enum SyntaxError {
+    #[error("Login module control flag not specified in JAAS config")]
+    MissingFlag,
+    #[error("Login module control flag is not available in the JAAS config")]
+    FlagNotText,
+    #[error("Invalid login module control flag '{flag}' in JAAS config")]
+    UnknownFlag { flag: String },
+    #[error("JAAS config entry not terminated by semi-colon")]
+    Unterminated,
+    #[error("Value not specified for key '{key}' in JAAS config")]
+    MissingValue { key: String },
+}
+
+fn module(class: Token, tokens: &mut Tokens<'_>) -> Result<LoginModule, SyntaxError> {
     let class = class.text().unwrap_or_default();
-    let flag = tokens.next().ok_or("Login module control flag not specified in JAAS config")?;
-    let flag = flag.text().ok_or("Login module control flag is not available in the JAAS config")?;
+    let flag = tokens.next().ok_or(SyntaxError::MissingFlag)?;
+    let flag = flag.text().ok_or(SyntaxError::FlagNotText)?;
     if !["required", "requisite", "sufficient", "optional"].iter().any(|it| it.eq_ignore_ascii_case(&flag)) {
         let flag = if class.ends_with("LoginModule") { &flag } else { HIDDEN };
-        return Err(format!("Invalid login module control flag '{flag}' in JAAS config"));
+        return Err(SyntaxError::UnknownFlag { flag: flag.to_owned() });
     }
     let mut options = BTreeMap::new();
     loop {
         let key = match tokens.next() {
-            None => return Err("JAAS config entry not terminated by semi-colon".to_owned()),
+            None => return Err(SyntaxError::Unterminated),
             Some(Token::Letter(';')) => break,
             Some(key) => key.text().unwrap_or_else(|| "null".to_owned()),
         };
         let is_assigned = tokens.next() == Some(Token::Letter('='));
         let value = if is_assigned { tokens.next().and_then(Token::text) } else { None };
-        let value =
-            value.ok_or_else(|| format!("Value not specified for key '{}' in JAAS config", shown(&key)))?;
+        let value = value.ok_or_else(|| SyntaxError::MissingValue { key: shown(&key).to_owned() })?;
         options.insert(key, value);
     }
     Ok(LoginModule { class, options })

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::node::NodeConfig;
-pub use super::remote_rules::check_topic_change;
+pub use super::remote_rules::{TieredConfigError, check_topic_change};
 use super::topic_values::Effective;
 use super::value::Value;
 

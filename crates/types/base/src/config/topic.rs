@@ -86,39 +86,55 @@ pub fn synonyms(name: &str) -> &'static [Synonym] {
     SYNONYMS.iter().find(|(key, _)| *key == name).map_or(&[], |(_, synonyms)| synonyms)
 }
 
+/// Why a topic's configuration is invalid, with Kafka's message for `INVALID_CONFIG`.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages describe the variants")]
+pub enum TopicConfigError {
+    #[error("Unknown topic config name: {name}")]
+    Unknown { name: String },
+    #[error("Null value not supported for topic configs: {}", .names.join(","))]
+    NullValues { names: Vec<String> },
+    #[error(transparent)]
+    Value(#[from] ConfigError),
+    #[error("conflict topic config setting min.compaction.lag.ms ({min}) > max.compaction.lag.ms ({max})")]
+    CompactionLags { min: i64, max: i64 },
+    #[error(transparent)]
+    Tiered(#[from] remote_rules::TieredConfigError),
+}
+
 /// Validates one topic setting.
 ///
 /// # Errors
-/// Kafka's error message (error code `INVALID_CONFIG`) if the setting is unknown or the value invalid.
-pub fn validate(name: &str, value: &str) -> Result<(), String> {
-    parse(name, value).map(|_| ()).map_err(|error| error.0)
+/// The setting is unknown or the value invalid.
+pub fn validate(name: &str, value: &str) -> Result<(), TopicConfigError> {
+    parse(name, value).map(|_| ())
 }
 
-fn parse(name: &str, value: &str) -> Result<Value, ConfigError> {
-    let row = definition(name).ok_or_else(|| ConfigError(format!("Unknown topic config name: {name}")))?;
-    row.parse(value)
+fn parse(name: &str, value: &str) -> Result<Value, TopicConfigError> {
+    let row = definition(name).ok_or_else(|| TopicConfigError::Unknown { name: name.to_owned() })?;
+    Ok(row.parse(value)?)
 }
 
 /// Validates a topic's whole configuration, for `CreateTopics` and configuration changes. A `None` in `overrides` is a null value in the
 /// request. `defaults` supplies the node's values (`NodeConfig`) for settings that are not set.
 ///
 /// # Errors
-/// Kafka's error message (error code `INVALID_CONFIG`).
+/// The first rule that the configuration violates.
 pub fn validate_all(
     overrides: &BTreeMap<String, Option<String>>,
     defaults: &dyn Fn(&str) -> Value,
-) -> Result<(), String> {
-    let nulls: Vec<&str> =
-        overrides.iter().filter(|(_, value)| value.is_none()).map(|(name, _)| name.as_str()).collect();
+) -> Result<(), TopicConfigError> {
+    let nulls: Vec<String> =
+        overrides.iter().filter(|(_, value)| value.is_none()).map(|(name, _)| name.clone()).collect();
     if !nulls.is_empty() {
-        return Err(format!("Null value not supported for topic configs: {}", nulls.join(",")));
+        return Err(TopicConfigError::NullValues { names: nulls });
     }
     if let Some(name) = overrides.keys().find(|name| definition(name).is_none()) {
-        return Err(format!("Unknown topic config name: {name}"));
+        return Err(TopicConfigError::Unknown { name: name.clone() });
     }
     let mut values = BTreeMap::new();
     for (name, value) in overrides {
-        let value = parse(name, value.as_deref().unwrap_or_default()).map_err(|error| error.0)?;
+        let value = parse(name, value.as_deref().unwrap_or_default())?;
         values.insert(name.as_str(), value);
     }
     let effective = |name: &str| values.get(name).cloned().unwrap_or_else(|| default(name, defaults));
@@ -126,9 +142,7 @@ pub fn validate_all(
         (effective("min.compaction.lag.ms"), effective("max.compaction.lag.ms"))
         && least > most
     {
-        return Err(format!(
-            "conflict topic config setting min.compaction.lag.ms ({least}) > max.compaction.lag.ms ({most})"
-        ));
+        return Err(TopicConfigError::CompactionLags { min: least, max: most });
     }
     if effective("remote.storage.enable") == Value::Boolean(true) {
         remote_rules::check_tiered_topic(&effective, defaults)?;
@@ -166,11 +180,13 @@ mod tests {
     fn all(pairs: &[(&str, Option<&str>)]) -> Result<(), String> {
         let overrides =
             pairs.iter().map(|(name, value)| ((*name).to_owned(), value.map(str::to_owned))).collect();
-        validate_all(&overrides, &node_default)
+        validate_all(&overrides, &node_default).map_err(|error| error.to_string())
     }
 
     #[test]
     fn messages_are_kafkas() {
+        assert!(matches!(validate("retention.ms", "abc"), Err(TopicConfigError::Value(_))));
+        let validate = |name, value| validate(name, value).map_err(|error| error.to_string());
         assert_eq!(validate("retention.ms", "1000"), Ok(()));
         assert_eq!(validate("nonsense", "1"), Err("Unknown topic config name: nonsense".to_owned()));
         let message = "Invalid value abc for configuration retention.ms: Not a number of type LONG";

@@ -1,7 +1,7 @@
 //! Formats dates and times with a `DateTimeFormatter` pattern.
 
 use super::zone::ABBREVIATIONS;
-use super::{DateTimeFormatter, Item, Result, Zone, ZoneRules, in_range, styled};
+use super::{DateTimeFormatter, Error, Item, Result, Zone, ZoneRules, in_range, styled};
 use crate::calendar::{DAY_MS, MONTHS, WEEKDAYS, civil, days_from_civil, days_in_year, week_since, weekday};
 
 /// The date, time and zone of a value to format. A pattern field that needs a missing part is an error.
@@ -49,15 +49,14 @@ impl DateTimeFormatter {
     }
 
     fn format(&self, parts: Parts<'_>) -> Result<String> {
-        write(&self.items, parts).map_err(|letter| {
-            format!("The value has nothing for the letter {letter} of the pattern '{}'.", self.text)
-        })
+        write(&self.items, parts)
+            .map_err(|letter| Error::UnsupportedField { letter, pattern: self.text.clone() })
     }
 }
 
 /// Formats a date or time by a pattern. If the pattern needs a component that the value lacks, such as the hour of a date, the error is
 /// that pattern letter.
-fn write(items: &[Item], parts: Parts<'_>) -> std::result::Result<String, char> {
+fn write(items: &[Item], parts: Parts<'_>) -> Result<String, char> {
     let mut text = String::new();
     for item in items {
         match *item {

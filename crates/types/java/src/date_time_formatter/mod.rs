@@ -1,11 +1,13 @@
 //! Date and time patterns in the syntax of Java's `DateTimeFormatter`, with English names.
 
+mod error;
 mod format;
 mod parse;
 mod zone;
 
 use std::ops::RangeInclusive;
 
+pub use error::{Error, OutOfRange, ParseError, PatternError};
 pub use zone::{Zone, ZoneRules};
 
 /// The nesting limit for a pattern's optional sections, which are formatted and parsed recursively.
@@ -14,8 +16,7 @@ const MAX_DEPTH: usize = 16;
 /// The supported timestamps: those whose local time is within the years -9999 to 9999 at every UTC offset.
 const RANGE_MS: RangeInclusive<i64> = -377_705_023_201_000..=253_402_207_200_999;
 
-/// The result of a date pattern operation, whose error is a message for the user.
-type Result<T> = std::result::Result<T, String>;
+type Result<T, E = Error> = std::result::Result<T, E>;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Item {
@@ -35,22 +36,25 @@ pub struct DateTimeFormatter {
 impl DateTimeFormatter {
     pub fn compile(text: &str) -> Result<DateTimeFormatter> {
         let items = section(&mut text.chars().peekable(), 0)
-            .map_err(|reason| format!("The date pattern '{text}' is invalid: {reason}."))?;
+            .map_err(|cause| Error::Pattern { pattern: text.to_owned(), cause })?;
         Ok(DateTimeFormatter { text: text.to_owned(), items })
     }
 }
 
-fn section(chars: &mut std::iter::Peekable<std::str::Chars<'_>>, depth: usize) -> Result<Vec<Item>> {
+fn section(
+    chars: &mut std::iter::Peekable<std::str::Chars<'_>>,
+    depth: usize,
+) -> Result<Vec<Item>, PatternError> {
     let mut items = Vec::new();
     while let Some(next) = chars.next() {
         match next {
-            '[' if depth == MAX_DEPTH => return Err("too many nested sections".to_owned()),
+            '[' if depth == MAX_DEPTH => return Err(PatternError::TooDeep),
             '[' => items.push(Item::Optional(section(chars, depth + 1)?)),
             ']' if depth > 0 => break,
-            ']' | '{' | '}' | '#' => return Err(format!("{next} has to be in single quotes")),
+            ']' | '{' | '}' | '#' => return Err(PatternError::ReservedCharacter(next)),
             '\'' if chars.next_if_eq(&'\'').is_some() => items.push(Item::Literal('\'')),
             '\'' => loop {
-                match chars.next().ok_or("a quote is not closed")? {
+                match chars.next().ok_or(PatternError::UnclosedQuote)? {
                     '\'' if chars.next_if_eq(&'\'').is_none() => break,
                     quoted => items.push(Item::Literal(quoted)),
                 }
@@ -65,7 +69,7 @@ fn section(chars: &mut std::iter::Peekable<std::str::Chars<'_>>, depth: usize) -
     Ok(items)
 }
 
-fn field(letter: char, count: usize) -> Result<Item> {
+fn field(letter: char, count: usize) -> Result<Item, PatternError> {
     let is_valid = match letter {
         'a' | 'F' | 'W' => count == 1,
         'd' | 'h' | 'H' | 'k' | 'K' | 'm' | 's' | 'w' => count <= 2,
@@ -76,11 +80,9 @@ fn field(letter: char, count: usize) -> Result<Item> {
         'y' | 'u' | 'Y' | 'A' | 'n' | 'N' => count <= 19,
         'V' => count == 2,
         'O' => count == 1 || count == 4,
-        _ => return Err(format!("{letter} is not a pattern letter; put text in single quotes")),
+        _ => return Err(PatternError::UnknownLetter(letter)),
     };
-    is_valid
-        .then_some(Item::Field(letter, count))
-        .ok_or_else(|| format!("{letter} cannot be repeated {count} times"))
+    is_valid.then_some(Item::Field(letter, count)).ok_or(PatternError::LetterCount { letter, count })
 }
 
 /// A month or weekday name in the style that the number of pattern letters selects: short, full (4) or narrow (5).
@@ -92,10 +94,6 @@ fn styled(name: &str, count: usize) -> &str {
     }
 }
 
-fn out_of_range() -> String {
-    "the date is outside the years -9999 to 9999".to_owned()
-}
-
-fn in_range(ms: i64) -> Result<i64> {
-    if RANGE_MS.contains(&ms) { Ok(ms) } else { Err(out_of_range()) }
+fn in_range(ms: i64) -> Result<i64, OutOfRange> {
+    if RANGE_MS.contains(&ms) { Ok(ms) } else { Err(OutOfRange) }
 }

@@ -1,7 +1,9 @@
 //! Parses dates and times with Java `DateTimeFormatter` patterns, ignoring letter case.
 
 use super::zone::{ABBREVIATIONS, read_offset};
-use super::{DateTimeFormatter, Item, Result, Zone, ZoneRules, in_range, out_of_range, styled};
+use super::{
+    DateTimeFormatter, Error, Item, OutOfRange, ParseError, Result, Zone, ZoneRules, in_range, styled,
+};
 use crate::calendar::{self, DAY_MS, MONTHS, WEEKDAYS, days_from_civil, days_in_month, days_in_year};
 
 /// The date and time fields parsed from a string.
@@ -158,26 +160,26 @@ impl<R: ZoneRules> Reader<'_, R> {
 }
 
 impl Fields {
-    fn year_and_month(&self) -> Result<(i64, i64)> {
+    fn year_and_month(&self) -> Result<(i64, i64), OutOfRange> {
         let year = self.year.map_or(1970, |year| if self.is_before_christ { 1 - year } else { year });
         let months = year * 12 + self.month.unwrap_or(1) - 1;
         let year = months.div_euclid(12);
-        if year.abs() > 9999 { Err(out_of_range()) } else { Ok((year, months.rem_euclid(12) + 1)) }
+        if year.abs() > 9999 { Err(OutOfRange) } else { Ok((year, months.rem_euclid(12) + 1)) }
     }
 
     /// Returns the parsed date as days since 1970. Missing fields default to those of 1970-01-01. As in Java, a day past the end of its
     /// month is clamped to the month's last day.
-    fn days(&self) -> Result<i64> {
+    fn days(&self) -> Result<i64, ParseError> {
         let (year, month) = self.year_and_month()?;
         let days = match self.day_of_year {
             Some(day) if day > days_in_year(year) => {
-                return Err("the year has no day 366".to_owned());
+                return Err(ParseError::NoLeapYear);
             }
             Some(day) => days_from_civil(year, 1, day),
             None => days_from_civil(year, month, self.day.unwrap_or(1).min(days_in_month(year, month))),
         };
         if self.has_date() && self.weekday.is_some_and(|weekday| weekday != calendar::weekday(days)) {
-            return Err("the day of the week is not that of the date".to_owned());
+            return Err(ParseError::WrongWeekday);
         }
         Ok(days)
     }
@@ -187,11 +189,9 @@ impl Fields {
     }
 
     /// The parsed time as milliseconds since midnight; 24:00 is the end of the day.
-    fn ms_of_day(&self) -> Result<i64> {
+    fn ms_of_day(&self) -> Result<i64, ParseError> {
         let hour = self.hour.unwrap_or(self.hour_of_half_day.unwrap_or(0) + 12 * self.half_day.unwrap_or(0));
-        Some(hour * 3_600_000 + self.ms)
-            .filter(|ms| *ms <= DAY_MS)
-            .ok_or_else(|| "the time is after 24:00".to_owned())
+        Some(hour * 3_600_000 + self.ms).filter(|ms| *ms <= DAY_MS).ok_or(ParseError::AfterMidnight)
     }
 }
 
@@ -200,24 +200,23 @@ impl DateTimeFormatter {
         &self,
         text: &str,
         is_lenient: bool,
-        resolve: impl FnOnce(Fields, Option<R>) -> Result<T>,
+        resolve: impl FnOnce(Fields, Option<R>) -> Result<T, ParseError>,
     ) -> Result<T> {
         let mut reader = Reader { rest: text, fields: Fields::default(), zone: None, is_lenient };
         let outcome = match reader.items(&self.items) {
             Some(()) if is_lenient || reader.rest.is_empty() => resolve(reader.fields, reader.zone),
-            _ => Err(format!(
-                "it differs near character {}",
-                text[..text.len() - reader.rest.len()].chars().count() + 1
-            )),
+            _ => Err(ParseError::Mismatch {
+                position: text[..text.len() - reader.rest.len()].chars().count() + 1,
+            }),
         };
-        outcome.map_err(|reason| format!("'{text}' does not fit the pattern '{}': {reason}.", self.text))
+        outcome.map_err(|cause| Error::Parse { text: text.to_owned(), pattern: self.text.clone(), cause })
     }
 
     /// Parses a timestamp into milliseconds since 1970. A zone or an offset in the text overrides `zone`.
     pub fn parse_timestamp<R: ZoneRules>(&self, text: &str, zone: &Zone<R>) -> Result<i64> {
         self.read(text, false, |fields, parsed_zone: Option<R>| {
             let local_ms = in_range(fields.days()? * DAY_MS + fields.ms_of_day()?)?;
-            parsed_zone.as_ref().unwrap_or(&zone.rules).to_epoch_ms(local_ms).ok_or_else(out_of_range)
+            parsed_zone.as_ref().unwrap_or(&zone.rules).to_epoch_ms(local_ms).ok_or(OutOfRange.into())
         })
     }
 
@@ -228,10 +227,10 @@ impl DateTimeFormatter {
                 .iter()
                 .any(Option::is_some)
             {
-                return Err("a time has no date".to_owned());
+                return Err(ParseError::UnexpectedDate);
             }
             if fields.hour.is_none() && (fields.hour_of_half_day.is_none() || fields.half_day.is_none()) {
-                return Err("the hour, or AM or PM, is missing".to_owned());
+                return Err(ParseError::IncompleteTime);
             }
             Ok(fields.ms_of_day()? % DAY_MS)
         })
@@ -241,7 +240,7 @@ impl DateTimeFormatter {
     pub fn parse_date<R: ZoneRules>(&self, text: &str) -> Result<i32> {
         self.read(text, false, |fields, _: Option<R>| match fields.has_date() {
             true => Ok(fields.days()? as i32),
-            false => Err("the year, the month or the day is missing".to_owned()),
+            false => Err(ParseError::IncompleteDate),
         })
     }
 
@@ -252,7 +251,7 @@ impl DateTimeFormatter {
                 let (year, month) = fields.year_and_month()?;
                 Ok(days_from_civil(year, month, fields.day_of_year.or(fields.day).unwrap_or(1)) as i32)
             }
-            _ => Err("a date has no time of day".to_owned()),
+            _ => Err(ParseError::UnexpectedTime),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! Time zones by the names that Java's `ZoneId` takes.
 
-use super::{Result, in_range};
+use super::{Error, Result, in_range};
 
 /// The supported time zone abbreviations, with their full names and regions.
 #[rustfmt::skip]
@@ -54,7 +54,7 @@ impl<R: ZoneRules> Zone<R> {
             Some((offset, "")) => Some(R::fixed(offset)),
             _ => R::region(id),
         };
-        let unknown = || format!("'{id}' is not a time zone, such as 'Europe/Berlin' or '+02:00'.");
+        let unknown = || Error::UnknownZone(id.to_owned());
         Ok(Zone { id: id.to_owned(), rules: rules.ok_or_else(unknown)? })
     }
 

@@ -9,7 +9,7 @@ use headwater_client::config::Properties;
 use headwater_client::shared::BaseConfig;
 use headwater_tools::console::Console;
 
-use super::registry_start::listen;
+use super::registry_start::{SettingsError, listen};
 use crate::failure::Failure;
 use crate::remote::servers;
 use crate::services::{self, ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Plan};
@@ -94,15 +94,17 @@ fn report_command_topic(plan: &Plan) -> Result<(), Failure> {
 
 /// Translates a ksqlDB properties file to the SQL service's configuration, and also returns the ignored settings. The service host warns
 /// about unknown settings that begin with `ksql.`.
-fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
+fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     file.retain(|_, value| !value.is_empty());
     let is_set =
         |(key, off): &&(&str, &str)| file.get(*key).is_some_and(|value| !value.eq_ignore_ascii_case(off));
     if let Some((key, _)) = RESTRICTIONS.iter().find(is_set) {
-        return Err(format!(
-            "this server would not enforce {key}. It authenticates and authorizes by the cluster's users and ACLs; see docs/process/sql-server.md."
-        ));
+        return Err(SettingsError::NotEnforced {
+            service: "server",
+            names: (*key).to_owned(),
+            page: "docs/process/sql-server.md",
+        });
     }
     let mut plan = Plan::default();
     let brokers = ["bootstrap.servers", "ksql.streams.bootstrap.servers"]
@@ -149,7 +151,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
 mod tests {
     use super::*;
 
-    fn translated(text: &str) -> Result<(Plan, Vec<String>), String> {
+    fn translated(text: &str) -> Result<(Plan, Vec<String>), SettingsError> {
         translate(headwater_base::properties::parse(text).expect("properties"))
     }
 
@@ -166,6 +168,7 @@ mod tests {
             translated("authentication.method=BASIC")
                 .err()
                 .expect("a refusal")
+                .to_string()
                 .contains("authentication.method")
         );
     }

@@ -43,6 +43,23 @@ const RESTRICTIONS: &[(&str, &str)] = &[
     ("enable.fips", "false"),
 ];
 
+/// Why a properties file of one of Confluent's services is rejected.
+#[derive(Debug, thiserror::Error)]
+pub enum SettingsError {
+    #[error(
+        "this {service} would not enforce {names}. It authenticates and authorizes by the cluster's users and ACLs; see {page}."
+    )]
+    NotEnforced { service: &'static str, names: String, page: &'static str },
+    #[error("kafkastore.bootstrap.servers is not set")]
+    NoBootstrapServers,
+    #[error("kafkastore.bootstrap.servers has no broker for kafkastore.security.protocol={protocol}")]
+    NoBroker { protocol: String },
+    #[error("listeners={listener}: expected one listener, http://HOST:PORT or https://HOST:PORT")]
+    MalformedListener { listener: String },
+    #[error("listeners={listener} needs ssl.keystore.location")]
+    NoKeyStore { listener: String },
+}
+
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     let outcome = match arguments {
         [file] if !file.starts_with('-') => serve(Path::new(file)),
@@ -80,9 +97,16 @@ pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
 }
 
 /// Translates Confluent Schema Registry properties to Headwater's service configuration. Also returns the settings that were ignored.
-fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
+fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
-    refuse_restrictions(&file)?;
+    let names = restrictions(&file, &[]).join(", ");
+    if !names.is_empty() {
+        return Err(SettingsError::NotEnforced {
+            service: "registry",
+            names,
+            page: "docs/develop/registry.md",
+        });
+    }
     let mut plan = Plan::default();
     for names in REGISTRY_SETTINGS {
         // If a setting is given under both names, use the old name's value, as Confluent's registry does.
@@ -92,8 +116,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
             plan.set(&format!("headwater.registry.{}", names[0]), value);
         }
     }
-    let brokers =
-        file.remove("kafkastore.bootstrap.servers").ok_or("kafkastore.bootstrap.servers is not set")?;
+    let brokers = file.remove("kafkastore.bootstrap.servers").ok_or(SettingsError::NoBootstrapServers)?;
     let is_of_client = |key: &str| {
         ["security.", "ssl.", "sasl."]
             .iter()
@@ -109,9 +132,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     };
     let brokers: Vec<_> = brokers.split(',').filter(fits).filter_map(servers::whole).collect();
     if brokers.is_empty() {
-        return Err(format!(
-            "kafkastore.bootstrap.servers has no broker for kafkastore.security.protocol={protocol}"
-        ));
+        return Err(SettingsError::NoBroker { protocol: protocol.to_owned() });
     }
     plan.client.insert("bootstrap.servers".to_owned(), brokers.join(","));
     listen(&mut file, &mut plan)?;
@@ -137,22 +158,10 @@ pub(super) fn restrictions<'a>(file: &'a Properties, more: &[(&str, &str)]) -> V
     file.iter().filter(restricts).map(|(key, _)| key.as_str()).collect()
 }
 
-fn refuse_restrictions(file: &Properties) -> Result<(), String> {
-    let keys = restrictions(file, &[]);
-    if keys.is_empty() {
-        return Ok(());
-    }
-    Err(format!(
-        "this registry would not enforce {}. It authenticates and authorizes by the cluster's users and ACLs; see docs/develop/registry.md.",
-        keys.join(", ")
-    ))
-}
-
-pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), String> {
+pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), SettingsError> {
     let default = format!("http://0.0.0.0:{}", file.remove("port").as_deref().unwrap_or("8081"));
     let listener = file.remove("listeners").filter(|it| !it.is_empty()).unwrap_or(default);
-    let malformed =
-        || format!("listeners={listener}: expected one listener, http://HOST:PORT or https://HOST:PORT");
+    let malformed = || SettingsError::MalformedListener { listener: listener.clone() };
     let (scheme, bound) =
         listener.split_once("://").filter(|_| !listener.contains(',')).ok_or_else(malformed)?;
     let bound =
@@ -169,7 +178,7 @@ pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), String> {
             let stores = file.extract_if(.., |key, _| is_store(key));
             plan.settings.extend(stores.map(|(key, value)| (format!("headwater.services.{key}"), value)));
         }
-        "https" => return Err(format!("listeners={listener} needs ssl.keystore.location")),
+        "https" => return Err(SettingsError::NoKeyStore { listener }),
         _ => return Err(malformed()),
     }
     if let Some(host) = file.remove("host.name").filter(|host| !host.is_empty()) {
@@ -189,6 +198,7 @@ mod tests {
     fn translated(text: &str) -> Result<(Plan, Vec<String>), String> {
         let brokers = "kafkastore.bootstrap.servers=PLAINTEXT://a:1,SSL://b:2\n";
         translate(headwater_base::properties::parse(&format!("{brokers}{text}")).expect("properties"))
+            .map_err(|error| error.to_string())
     }
 
     #[test]

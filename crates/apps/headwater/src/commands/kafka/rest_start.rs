@@ -8,7 +8,7 @@ use std::path::Path;
 use headwater_client::config::Properties;
 use headwater_tools::console::Console;
 
-use super::registry_start::{listen, restrictions};
+use super::registry_start::{SettingsError, listen, restrictions};
 use crate::failure::Failure;
 use crate::remote::servers;
 use crate::services::{self, ALLOW_PUBLIC, Plan};
@@ -45,17 +45,19 @@ pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
     services::run(plan, &["rest".to_owned()], |_| None, |url| tracing::info!(url, "the REST Proxy is ready"))
 }
 
-fn translate(mut file: Properties) -> Result<Plan, Failure> {
+fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     let refused = restrictions(&file, RESTRICTIONS).join(", ");
     if !refused.is_empty() {
-        return Err(Failure(format!(
-            "this proxy would not enforce {refused}. It authenticates and authorizes by the cluster's users and ACLs; see docs/develop/rest-proxy.md."
-        )));
+        return Err(SettingsError::NotEnforced {
+            service: "proxy",
+            names: refused,
+            page: "docs/develop/rest-proxy.md",
+        });
     }
     let mut plan = Plan::default();
     file.entry("port".to_owned()).or_insert_with(|| "8082".to_owned());
-    listen(&mut file, &mut plan).map_err(Failure)?;
+    listen(&mut file, &mut plan)?;
     plan.set(ALLOW_PUBLIC, "true");
     plan.client.insert("bootstrap.servers".to_owned(), "localhost:9092".to_owned());
     for (key, value) in file {
@@ -94,7 +96,7 @@ mod tests {
         );
         assert_eq!(Vec::from_iter(plan.client.values()), ["a:1", "SSL"]);
         for key in ["authentication.method", "api.endpoints.blocklist", "api.v3.enable"] {
-            assert!(translated(&format!("{key}=x")).err().expect(key).0.contains(key));
+            assert!(translated(&format!("{key}=x")).err().expect(key).to_string().contains(key));
         }
     }
 }

@@ -170,9 +170,8 @@ fn encoder(
     };
     let codec_in = |schema: &ResolvedSchema| -> Result<_, Failure> {
         let codec = schema.codec()?.clone().with_options(json_options(setup.properties));
-        setting("schema.full.name").map_or(Ok(codec.clone()), |name| {
-            codec.with_message(name).map_err(|error| Failure(error.to_string()))
-        })
+        setting("schema.full.name")
+            .map_or(Ok(codec.clone()), |name| codec.with_message(name).map_err(Failure::of))
     };
     let codec_of = |schema: SchemaText| codec_in(&*block_on(registry.resolve(schema))?);
     let flag = |key| is_true(setup.properties, key);

@@ -8,10 +8,10 @@ use std::process::ExitCode;
 use headwater_tools::argparse::{Group, Parser, Values, option, parse};
 use headwater_tools::cluster::load_properties;
 use headwater_tools::console::{Console, Stop, Thrown};
-use headwater_tools::feature_levels::{Words, dependencies, mapping};
+use headwater_tools::feature_levels::{dependencies, mapping};
 use headwater_tools::format::Format;
 use headwater_tools::json::Json;
-use headwater_tools::releases::{LATEST, OLDEST};
+use headwater_tools::releases::{FeatureError, LATEST, OLDEST};
 
 use crate::commands::storage::{FormatArguments, StorageCommand, execute};
 use crate::failure::Failure;
@@ -108,11 +108,11 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let command = match values.command() {
         "version-mapping" => {
             let release = values.text("release_version").unwrap_or_else(|| LATEST.to_owned());
-            return mapping(&release, format, console).map_err(terse);
+            return mapping(&release, format, console).map_err(invalid_feature);
         }
         "feature-dependencies" => {
             let features = values.list("feature").unwrap_or_default();
-            return dependencies(&features, &WORDS, format, console).map_err(terse);
+            return dependencies(&features, format, console).map_err(invalid_feature);
         }
         "random-uuid" => StorageCommand::RandomUuid,
         "info" if format == Format::Json => {
@@ -163,8 +163,8 @@ fn config_exception(failure: &Failure) -> Thrown {
 /// Maps a failure to Kafka's exception. Kafka's tool prints unexpected errors with their class name.
 fn refusal(error: FormatError) -> Stop {
     match error {
-        FormatError::MalformedFeature(message) | FormatError::IdMismatch(message) => {
-            Thrown::new("java.lang.RuntimeException", message).into()
+        FormatError::MalformedFeature(_) | FormatError::IdMismatch(_) => {
+            Thrown::new("java.lang.RuntimeException", error.to_string()).into()
         }
         FormatError::UnknownRelease(message) => Thrown::illegal_argument(message).into(),
         FormatError::Other(failure) => terse(failure.0),
@@ -189,17 +189,18 @@ fn format_arguments(values: &Values) -> Result<FormatArguments, Stop> {
     })
 }
 
-/// Parses `feature=level`, with the error messages of Kafka's tool.
-fn name_and_level(text: &str) -> Result<(&str, i16), String> {
-    let (name, level) = text.split_once('=').ok_or_else(|| {
-        format!("Invalid feature format: {text}. Expected format: 'feature=version' (e.g. 'group.version=1')")
-    })?;
-    let (name, level) = (name.trim(), level.trim());
-    let level = level.parse().map_err(|_| format!("Invalid version format: {level} for feature {name}"))?;
-    Ok((name, level))
+/// Kafka's `kafka-storage` words some of these errors differently from `kafka-features`.
+fn invalid_feature(error: FeatureError) -> Stop {
+    terse(match error {
+        FeatureError::MissingLevel { text } => format!(
+            "Invalid feature format: {text}. Expected format: 'feature=version' (e.g. 'group.version=1')"
+        ),
+        FeatureError::MalformedLevel { name, level, .. } => {
+            format!("Invalid version format: {level} for feature {name}")
+        }
+        FeatureError::UnknownLevel { name, level } => {
+            format!("Feature level {level} is not supported for feature {name}")
+        }
+        other => other.to_string(),
+    })
 }
-
-const WORDS: Words = Words {
-    read: name_and_level,
-    no_level: |name, level| format!("Feature level {level} is not supported for feature {name}"),
-};

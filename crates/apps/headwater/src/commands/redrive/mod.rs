@@ -104,7 +104,7 @@ impl RedriveArguments {
             .map(Filter::parse)
             .transpose()
             .map_err(|error| Failure::about("--filter", error))?;
-        let replacements: Result<Vec<Edit>, String> =
+        let replacements: Result<Vec<Edit>, _> =
             self.replace.chunks(2).map(|pair| Edit::replace(&pair[0], &pair[1])).collect();
         let mut edits = replacements.map_err(|error| Failure::about("--replace", error))?;
         edits.extend(self.set.iter().chain(&self.unset).cloned());

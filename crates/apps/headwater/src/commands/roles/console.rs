@@ -116,7 +116,7 @@ pub(super) fn control_center_settings(variables: &Properties) -> Result<Properti
 
 pub(super) fn run(mut settings: Properties) -> Result<(), Failure> {
     let mut plan = Plan::default();
-    listen(&mut settings, &mut plan).map_err(Failure)?;
+    listen(&mut settings, &mut plan).map_err(Failure::of)?;
     plan.set(ALLOW_PUBLIC, "true");
     for (key, value) in settings {
         match key.strip_prefix(CLIENT) {

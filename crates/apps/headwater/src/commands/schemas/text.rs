@@ -79,7 +79,7 @@ fn marked_lines<'a>(old: &[&'a str], new: &[&'a str]) -> Vec<(char, &'a str)> {
 }
 
 /// Formats a schema registry's incompatibility `messages` as readable lines, omitting the old schema's text. The messages resemble JSON,
-/// but are not valid JSON.
+/// but are not valid JSON. Their format is that of Confluent's registry, which has no structured form of them.
 pub fn reasons(messages: &[String]) -> String {
     let line = |message: &String| {
         if let Some(version) = message.strip_prefix("{oldSchemaVersion: ") {

@@ -7,6 +7,7 @@ use headwater_base::properties;
 
 use super::files::{self, PUBLIC};
 use crate::failure::Failure;
+use crate::object_store::{LocationError, settings_for};
 use crate::settings;
 
 const FILE: &str = ".headwater_tiered";
@@ -40,13 +41,13 @@ pub fn store(directory: &Path, location: Option<&str>) -> Result<(), Failure> {
 }
 
 /// Parses the argument of `--tiered-storage` into a form that can be compared, and used in any working directory.
-pub fn parse(text: &str) -> Result<String, String> {
-    crate::object_store::settings_for(text)?;
+pub fn parse(text: &str) -> Result<String, LocationError> {
+    settings_for(text)?;
     if text.contains("://") {
         return Ok(text.trim_end_matches('/').to_owned());
     }
-    let path = std::path::absolute(text).map_err(|error| error.to_string())?;
-    path.components().as_path().to_str().map(str::to_owned).ok_or_else(|| "the path is not UTF-8".to_owned())
+    let path = std::path::absolute(text)?;
+    path.components().as_path().to_str().map(str::to_owned).ok_or(LocationError::NotUtf8)
 }
 
 fn read(directory: &Path) -> Result<Option<String>, Failure> {

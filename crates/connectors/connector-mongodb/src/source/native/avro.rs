@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use headwater_connect_data::json::{self, Options};
-use headwater_connect_data::{Schema, SchemaBuilder, SchemaType};
+use headwater_connect_data::{ConnectError, ErrorKind, Result, Schema, SchemaBuilder, SchemaType};
 use serde_json::Value as Json;
 
 pub const DEFAULT_KEY: &str =
@@ -31,10 +31,11 @@ pub const DEFAULT_VALUE: &str = r#"{"type": "record", "name": "ChangeStream", "f
     {"name": "lsid", "type": ["null", {"type": "record", "name": "lsid", "fields": [
         {"name": "id", "type": "string"}, {"name": "uid", "type": "string"}]}]}]}"#;
 
-pub fn parse(text: &str) -> Result<Schema, String> {
-    let definition: Json = serde_json::from_str(text).map_err(|error| format!("Invalid JSON: {error}"))?;
+pub fn parse(text: &str) -> Result<Schema> {
+    let definition: Json = serde_json::from_str(text)
+        .map_err(|error| ConnectError::config(format!("Invalid JSON: {error}")).with_source(error))?;
     if definition["type"] != "record" {
-        return Err("The schema must be a record".to_owned());
+        return Err(ConnectError::config("The schema must be a record"));
     }
     Records::default().schema(&definition, "")
 }
@@ -44,16 +45,19 @@ pub fn parse(text: &str) -> Result<Schema, String> {
 struct Records(BTreeMap<String, Schema>);
 
 impl Records {
-    fn schema(&mut self, definition: &Json, namespace: &str) -> Result<Schema, String> {
+    fn schema(&mut self, definition: &Json, namespace: &str) -> Result<Schema> {
         if let Some(branches) = definition.as_array() {
             return match &branches[..] {
                 [null, other] | [other, null] if *null == "null" => {
                     Ok(self.schema(other, namespace)?.to_builder().optional().build())
                 }
-                _ => Err("A union must consist of null and one other type".to_owned()),
+                _ => Err(ConnectError::config("A union must consist of null and one other type")),
             };
         }
-        let kind = definition.as_str().or(definition["type"].as_str()).ok_or("A type is missing")?;
+        let kind = definition
+            .as_str()
+            .or(definition["type"].as_str())
+            .ok_or_else(|| ConnectError::config("A type is missing"))?;
         Ok(Schema::required(match kind {
             "string" => SchemaType::String,
             "bytes" => SchemaType::Bytes,
@@ -73,32 +77,35 @@ impl Records {
             "record" => return self.record(definition, namespace),
             name => {
                 let known = self.0.get(&full_name(name, namespace)).cloned();
-                return known
-                    .ok_or_else(|| format!("The type {name} is unknown, recursive or not supported"));
+                return known.ok_or_else(|| {
+                    ConnectError::config(format!("The type {name} is unknown, recursive or not supported"))
+                });
             }
         }))
     }
 
-    fn record(&mut self, definition: &Json, namespace: &str) -> Result<Schema, String> {
-        let name = definition["name"].as_str().ok_or("A record has no name")?;
+    fn record(&mut self, definition: &Json, namespace: &str) -> Result<Schema> {
+        let name = definition["name"].as_str().ok_or_else(|| ConnectError::config("A record has no name"))?;
         let name = full_name(name, definition["namespace"].as_str().unwrap_or(namespace));
         let namespace = name.rsplit_once('.').map_or("", |(namespace, _)| namespace);
         let mut builder = SchemaBuilder::structure().name(&name);
-        for field in definition["fields"].as_array().ok_or("A record has no fields")? {
-            let field_name = field["name"].as_str().ok_or("A field has no name")?;
-            let mut schema =
-                self.schema(&field["type"], namespace).map_err(|why| format!("Field {field_name}: {why}"))?;
+        for field in
+            definition["fields"].as_array().ok_or_else(|| ConnectError::config("A record has no fields"))?
+        {
+            let field_name =
+                field["name"].as_str().ok_or_else(|| ConnectError::config("A field has no name"))?;
+            let in_field = |error: ConnectError| {
+                error.with_kind(ErrorKind::Config).context(format_args!("Field {field_name}"))
+            };
+            let mut schema = self.schema(&field["type"], namespace).map_err(in_field)?;
             // Ignore the default of a nullable union field, as the Java connector does.
             if !schema.is_optional() && !field["default"].is_null() {
                 let default = json::read(&field["default"].to_string(), Some(&schema), Options::default());
-                schema = schema
-                    .to_builder()
-                    .default_value(default.map_err(|why| format!("Field {field_name}: {why}"))?)
-                    .build();
+                schema = schema.to_builder().default_value(default.map_err(in_field)?).build();
             }
             builder = builder.field(field_name, schema);
         }
-        let schema = builder.try_build().map_err(|error| error.to_string())?;
+        let schema = builder.try_build().map_err(|error| error.with_kind(ErrorKind::Config))?;
         self.0.insert(name, schema.clone());
         Ok(schema)
     }

@@ -7,7 +7,7 @@ use parquet::record::reader::RowIter;
 use parquet::record::{Field, Row};
 
 use super::{require, single_column};
-use crate::format::{Decoder, Part, damaged};
+use crate::format::{Decoder, Part, damaged, unreadable};
 
 /// The number of Parquet rows to decode at once. It is small, because all files of a commit are open at the same time.
 const READ_BATCH_ROWS: usize = 128;
@@ -15,10 +15,10 @@ const READ_BATCH_ROWS: usize = 128;
 pub(in crate::format) fn read(part: Part, schema: Option<Schema>, file: Bytes) -> Result<Decoder> {
     let schema = require(schema.as_ref())?.clone();
     let is_single_column = single_column(part, &schema).is_some();
-    let file = SerializedFileReader::new(file).map_err(damaged)?;
+    let file = SerializedFileReader::new(file).map_err(unreadable)?;
     let rows = RowIter::from_file_into(Box::new(file)).with_batch_size(READ_BATCH_ROWS);
     Ok(Box::new(rows.map(move |row| {
-        let row = row.map_err(damaged)?;
+        let row = row.map_err(unreadable)?;
         let value = match row.get_column_iter().next() {
             Some((_, column)) if is_single_column => value_of(column, &schema),
             _ => struct_of(&row, &schema),

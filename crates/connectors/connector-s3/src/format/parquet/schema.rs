@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_connect_data::{ConnectError, Logical, Result, Schema, SchemaType};
+use headwater_connect_data::{ConnectError, ErrorKind, Logical, Result, Schema, SchemaType};
 use parquet::basic::{LogicalType, Repetition, TimeUnit, Type as Physical};
 use parquet::errors::ParquetError;
 use parquet::schema::types::{Type, TypePtr};
@@ -81,5 +81,5 @@ fn node(name: &str, schema: &Schema, is_optional: bool) -> Result<TypePtr> {
 }
 
 fn built(node: Result<Type, ParquetError>) -> Result<TypePtr> {
-    node.map(Arc::new).map_err(|error| ConnectError::data(error.to_string()).with_source(error))
+    node.map(Arc::new).map_err(|error| ConnectError::from_source(ErrorKind::Data, error))
 }

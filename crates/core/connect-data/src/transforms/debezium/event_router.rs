@@ -46,7 +46,7 @@ struct AdditionalFields(Vec<AdditionalField>);
 
 parsed_by!(AdditionalFields, parse_additional_fields);
 
-fn parse_additional_fields(text: &str) -> Result<AdditionalFields, String> {
+fn parse_additional_fields(text: &str) -> Result<AdditionalFields> {
     let parse = |entry: &str| {
         let parts: Vec<&str> = entry.split(':').map(str::trim).collect();
         let placement = match parts.get(1).map(|placement| placement.to_ascii_lowercase()).as_deref() {
@@ -54,9 +54,9 @@ fn parse_additional_fields(text: &str) -> Result<AdditionalFields, String> {
             Some("envelope") if parts.len() <= 3 => Placement::Envelope,
             Some("partition") if parts.len() <= 3 => Placement::Partition,
             _ => {
-                return Err(format!(
+                return Err(ConnectError::config(format!(
                     "\"{entry}\" is not COLUMN:PLACEMENT[:ALIAS] with the placement header, envelope or partition"
-                ));
+                )));
             }
         };
         Ok(AdditionalField {

@@ -9,8 +9,8 @@ use crate::java::Replacement;
 use crate::transforms::Configurable;
 use crate::transforms::fields::{require_struct, struct_like};
 use crate::{
-    ConfigDef, ConnectError, Field, Named, Properties, Record, Result, Schema, SchemaCache, Struct,
-    Transform, Validator, Value, settings,
+    ConfigDef, Field, Named, Properties, Record, Result, Schema, SchemaCache, Struct, Transform, Validator,
+    Value, settings,
 };
 
 const PURPOSE: &str = "Updating schema";
@@ -69,7 +69,7 @@ impl<const BY_TABLE: bool> Configurable for LogicalRouter<BY_TABLE> {
     fn new(properties: &Properties) -> Result<Self> {
         let config = LogicalRouterConfig::declaration(BY_TABLE).parse(properties)?;
         let replacement = |regex: &Named<String>, text: &Named<Option<String>>| {
-            Replacement::new(regex, text.required_by(&regex.name)?).map_err(ConnectError::config)
+            Replacement::new(regex, text.required_by(&regex.name)?)
         };
         let key_field = Field { name: config.key_field, schema: Schema::string() };
         Ok(Self {

@@ -18,14 +18,14 @@ fn slice(state: &Value) -> &[Value] {
     state.as_slice().unwrap_or_default()
 }
 
-fn constant_count(call: &Call<'_>, index: usize) -> Result<usize, String> {
+fn constant_count(call: &Call<'_>, index: usize) -> Result<usize, ValueError> {
     let count = call.constants[index]
         .as_ref()
         .and_then(Value::as_i64)
         .filter(|count| (1..=MAX_COUNT).contains(count));
     count
         .map(|count| count as usize)
-        .ok_or_else(|| format!("the count must be a constant from 1 to {MAX_COUNT}."))
+        .ok_or_else(|| ValueError::argument(format!("the count must be a constant from 1 to {MAX_COUNT}.")))
 }
 
 pub(super) struct Collect {
@@ -143,14 +143,15 @@ pub(super) struct ByOffset {
 }
 
 impl ByOffset {
-    pub fn new(call: &Call<'_>, latest: bool) -> Result<ByOffset, String> {
+    pub fn new(call: &Call<'_>, latest: bool) -> Result<ByOffset, ValueError> {
         let count =
             (call.types.get(1) == Some(&Type::Integer)).then(|| constant_count(call, 1)).transpose()?;
         let ignore_nulls = match call.constants.get(1 + usize::from(count.is_some())) {
             None => true,
-            Some(flag) => {
-                flag.as_ref().and_then(Value::as_bool).ok_or("ignore_nulls must be TRUE or FALSE.")?
-            }
+            Some(flag) => flag
+                .as_ref()
+                .and_then(Value::as_bool)
+                .ok_or_else(|| ValueError::argument("ignore_nulls must be TRUE or FALSE."))?,
         };
         Ok(ByOffset { latest, count, ignore_nulls })
     }
@@ -198,7 +199,7 @@ pub(super) struct TopK {
 }
 
 impl TopK {
-    pub fn new(call: &Call<'_>, distinct: bool) -> Result<TopK, String> {
+    pub fn new(call: &Call<'_>, distinct: bool) -> Result<TopK, ValueError> {
         ordered(call)?;
         Ok(TopK { k: constant_count(call, call.types.len() - 1)?, distinct })
     }

@@ -50,7 +50,7 @@ pub trait Aggregator: Send + Sync {
     }
 }
 
-fn boxed(aggregator: impl Aggregator + 'static) -> Result<Box<dyn Aggregator>, String> {
+fn boxed(aggregator: impl Aggregator + 'static) -> Result<Box<dyn Aggregator>, ValueError> {
     Ok(Box::new(aggregator))
 }
 
@@ -60,9 +60,9 @@ fn items(state: &mut Value) -> &mut Vec<Value> {
     Arc::make_mut(items)
 }
 
-fn ordered(call: &Call<'_>) -> Result<(), String> {
+fn ordered(call: &Call<'_>) -> Result<(), ValueError> {
     if call.types[0].is_nested() {
-        Err(format!("values of {} have no order.", call.types[0]))
+        Err(ValueError::argument(format!("values of {} have no order.", call.types[0])))
     } else {
         Ok(())
     }

@@ -56,11 +56,11 @@ pub(super) struct Percentile {
 
 impl Percentile {
     /// Prepares a percentile aggregate. Without a second argument it computes the median.
-    pub fn new(call: &Call<'_>, interpolates: bool) -> Result<Percentile, String> {
+    pub fn new(call: &Call<'_>, interpolates: bool) -> Result<Percentile, ValueError> {
         let fraction = call.constants.get(1).map_or(Some(0.5), |it| it.as_ref()?.as_f64());
         let fraction = fraction
             .filter(|it| (0.0..=1.0).contains(it))
-            .ok_or("the fraction must be a constant from 0 to 1.")?;
+            .ok_or_else(|| ValueError::argument("the fraction must be a constant from 0 to 1."))?;
         Ok(Percentile { fraction, interpolates })
     }
 }

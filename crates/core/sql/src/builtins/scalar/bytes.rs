@@ -118,7 +118,7 @@ fn big_endian<const N: usize>(args: &[Value]) -> Result<[u8; N], ValueError> {
     Ok(bytes)
 }
 
-fn uuid(call: &Call<'_>) -> Result<Bound, String> {
+fn uuid(call: &Call<'_>) -> Result<Bound, ValueError> {
     let host = call.host.clone();
     Ok(Box::new(move |args| {
         let bits = match args.first().and_then(Value::as_bytes).map(<[u8; 16]>::try_from) {

@@ -23,7 +23,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new("NOW", &["() TIMESTAMP"], "The current time.", ("NOW()", "1970-01-02T00:00:00.001"), Prepared(now)),
 ];
 
-fn now(call: &Call<'_>) -> Result<Bound, String> {
+fn now(call: &Call<'_>) -> Result<Bound, ValueError> {
     let host = call.host.clone();
     Ok(Box::new(move |_| Ok(Value::Timestamp(host.now_ms()))))
 }
@@ -40,13 +40,13 @@ fn out_of_range() -> ValueError {
     ValueError::out_of_range("The timestamp is out of range.")
 }
 
-fn with_unit(call: &Call<'_>, body: fn(&str, i64) -> Option<Value>) -> Result<Bound, String> {
+fn with_unit(call: &Call<'_>, body: fn(&str, i64) -> Option<Value>) -> Result<Bound, ValueError> {
     let unit = call.constants[0]
         .as_ref()
         .and_then(Value::as_str)
-        .ok_or("the unit must be a constant.")?
+        .ok_or_else(|| ValueError::argument("the unit must be a constant."))?
         .to_uppercase();
-    body(&unit, 0).ok_or_else(|| format!("there is no unit {unit}."))?;
+    body(&unit, 0).ok_or_else(|| ValueError::argument(format!("there is no unit {unit}.")))?;
     Ok(Box::new(move |args| body(&unit, integer(args, 1)).ok_or_else(out_of_range)))
 }
 

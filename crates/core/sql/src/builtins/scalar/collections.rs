@@ -86,7 +86,7 @@ fn left_items(args: &[Value], are_in_right: bool) -> Outcome {
     distinct(items(args, 0).filter(|item| right.contains(item) == are_in_right))
 }
 
-fn join(call: &Call<'_>) -> Result<Bound, String> {
+fn join(call: &Call<'_>) -> Result<Bound, ValueError> {
     let ty = if let Some(Type::Array(item)) = call.types.first() { Type::clone(item) } else { Type::Null };
     Ok(Box::new(move |args| {
         let (separator, mut joined) = (if args.len() > 1 { text(args, 1) } else { "," }, String::new());
@@ -115,9 +115,9 @@ fn sort(args: &[Value]) -> Outcome {
     Ok(sorted.into())
 }
 
-fn entries_type(call: &Call<'_>) -> Result<Type, String> {
+fn entries_type(call: &Call<'_>) -> Result<Type, ValueError> {
     let Some(Type::Map(key, value)) = call.types.first() else {
-        return Err("The first argument needs a map type.".to_owned());
+        return Err(ValueError::argument("The first argument needs a map type."));
     };
     Ok(Type::array(Type::Struct(vec![
         Field::new("K", Type::clone(key)),

@@ -112,7 +112,7 @@ fn quoted(text: &str) -> String {
 }
 
 /// Splits a JSON path into member names and array indexes.
-fn path(path: &str) -> Result<Vec<String>, String> {
+fn path(path: &str) -> Result<Vec<String>, ValueError> {
     let step = |rest: &mut &str| {
         let (name, after) = if let Some(quoted) = rest.strip_prefix('[').filter(|it| it.starts_with('"')) {
             let mut strings = serde_json::Deserializer::from_str(quoted).into_iter::<String>();
@@ -126,7 +126,7 @@ fn path(path: &str) -> Result<Vec<String>, String> {
         *rest = after;
         Some(name)
     };
-    let invalid = || format!("'{path}' is not a JSON path, such as '$.items[0].name'.");
+    let invalid = || ValueError::argument(format!("'{path}' is not a JSON path, such as '$.items[0].name'."));
     let mut rest = path.strip_prefix('$').ok_or_else(invalid)?;
     let steps = std::iter::from_fn(|| step(&mut rest)).take(MAX_PATH_STEPS).collect();
     if rest.is_empty() { Ok(steps) } else { Err(invalid()) }
@@ -185,7 +185,7 @@ fn concat(args: &[Value]) -> Outcome {
     .into())
 }
 
-fn to_json_string(call: &Call<'_>) -> Result<Bound, String> {
+fn to_json_string(call: &Call<'_>) -> Result<Bound, ValueError> {
     let ty = call.types.first().cloned().unwrap_or(Type::Null);
     Ok(Box::new(move |args| Ok(json_of(&args[0], &ty)?.into())))
 }

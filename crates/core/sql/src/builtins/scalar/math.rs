@@ -120,7 +120,7 @@ fn rounded(args: &[Value], mode: RoundingMode, of_double: fn(f64) -> f64) -> Out
     })
 }
 
-fn rounded_type(call: &Call<'_>) -> Result<Type, String> {
+fn rounded_type(call: &Call<'_>) -> Result<Type, ValueError> {
     Ok(match call.types {
         [Type::Decimal { precision, scale }] => Type::decimal(precision - scale, 0),
         _ => call.result.clone(),
@@ -135,7 +135,7 @@ fn log(args: &[Value]) -> Outcome {
     })
 }
 
-fn random(call: &Call<'_>) -> Result<Bound, String> {
+fn random(call: &Call<'_>) -> Result<Bound, ValueError> {
     let host = call.host.clone();
     Ok(Box::new(move |_| Ok(((host.random() >> 11) as f64 / (1_u64 << 53) as f64).into())))
 }

@@ -61,12 +61,16 @@ fn check_size(bytes: usize) -> Result<(), ValueError> {
 /// statement is rejected.
 struct Compiled<T> {
     index: usize,
-    compile: fn(&str) -> Result<T, String>,
+    compile: fn(&str) -> Result<T, ValueError>,
     constant: Option<T>,
 }
 
 impl<T: Send + Sync + 'static> Compiled<T> {
-    fn new(call: &Call<'_>, index: usize, compile: fn(&str) -> Result<T, String>) -> Result<Self, String> {
+    fn new(
+        call: &Call<'_>,
+        index: usize,
+        compile: fn(&str) -> Result<T, ValueError>,
+    ) -> Result<Self, ValueError> {
         let constant = call.constants.get(index).and_then(Option::as_ref).and_then(Value::as_str);
         Ok(Compiled { index, compile, constant: constant.map(compile).transpose()? })
     }
@@ -74,7 +78,7 @@ impl<T: Send + Sync + 'static> Compiled<T> {
     fn with(&self, args: &[Value], body: impl FnOnce(&T) -> Outcome) -> Outcome {
         match &self.constant {
             Some(constant) => body(constant),
-            None => body(&(self.compile)(text(args, self.index)).map_err(ValueError::argument)?),
+            None => body(&(self.compile)(text(args, self.index))?),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use crate::builtins::Body::Plain;
 use crate::builtins::{Call, Function};
+use crate::error::ValueError;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
@@ -24,10 +25,10 @@ fn coalesce(args: &[Value]) -> Outcome {
     Ok(args.iter().find(|value| !value.is_null()).cloned().unwrap_or_default())
 }
 
-fn ordered(call: &Call<'_>) -> Result<Type, String> {
+fn ordered(call: &Call<'_>) -> Result<Type, ValueError> {
     match call.result {
-        Type::Null => Err("At least one argument needs a type.".to_owned()),
-        ty if ty.is_nested() => Err(format!("Values of type {ty} have no order.")),
+        Type::Null => Err(ValueError::argument("At least one argument needs a type.")),
+        ty if ty.is_nested() => Err(ValueError::argument(format!("Values of type {ty} have no order."))),
         ty => Ok(ty.clone()),
     }
 }

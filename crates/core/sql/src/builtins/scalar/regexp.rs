@@ -28,15 +28,18 @@ pub(super) const ROWS: &[Function] = &[
         ("REGEXP_SPLIT_TO_ARRAY('a, b;c', '[,;]\\s*')", "[a, b, c]"), Prepared(|call| Ok(Compiled::new(call, 1, compile)?.bind(split)))),
 ];
 
-fn compile(pattern: &str) -> Result<Regex, String> {
-    headwater_java_regex::compile(&translate(pattern, Ascii::Classes), MAX_PROGRAM_BYTES).map_err(|reason| {
-        format!("The regular expression '{pattern}' is invalid: {}.", reason.trim_end_matches('.'))
+fn compile(pattern: &str) -> Result<Regex, ValueError> {
+    headwater_java_regex::compile(&translate(pattern, Ascii::Classes), MAX_PROGRAM_BYTES).map_err(|error| {
+        let reason = error.to_string();
+        let message =
+            format!("The regular expression '{pattern}' is invalid: {}.", reason.trim_end_matches('.'));
+        ValueError::argument(message).with_source(error)
     })
 }
 
 impl From<LimitError> for ValueError {
     fn from(error: LimitError) -> Self {
-        ValueError::limit(error.to_string())
+        ValueError::limit(error.to_string()).with_source(error)
     }
 }
 

@@ -95,9 +95,9 @@ fn chr(args: &[Value]) -> Outcome {
     Ok(from_units(&decoded))
 }
 
-fn concat(call: &Call<'_>, has_separator: bool) -> Result<Bound, String> {
+fn concat(call: &Call<'_>, has_separator: bool) -> Result<Bound, ValueError> {
     if call.types.len() <= usize::from(has_separator) {
-        return Err("There is nothing to join.".to_owned());
+        return Err(ValueError::argument("There is nothing to join."));
     }
     let is_text = *call.result == crate::types::Type::String;
     Ok(Box::new(move |args| {

@@ -26,7 +26,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new("FORMAT_DATE", &["(date DATE, pattern STRING) STRING"], "A date as text. Patterns are those of Java's DateTimeFormatter, with English names.",
         ("FORMAT_DATE(FROM_DAYS(0), 'EEEE, MMM d')", "Thursday, Jan 1"), Prepared(format_date)),
     Function::new("FORMAT_TIME", &["(time TIME, pattern STRING) STRING"], "A time as text.", ("FORMAT_TIME(PARSE_TIME('13:05', 'HH:mm'), 'h:mm a')", "1:05 PM"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.format_time(integer(args, 0)).map_err(ValueError::argument)?.into())))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.format_time(integer(args, 0))?.into())))),
     Function::new("FORMAT_TIMESTAMP", &["(timestamp TIMESTAMP, pattern STRING) STRING", "(timestamp TIMESTAMP, pattern STRING, zone STRING) STRING"],
         "A timestamp as text, in a zone that is by default UTC.",
         ("FORMAT_TIMESTAMP(FROM_UNIXTIME(0), 'yyyy-MM-dd HH:mm z', 'America/New_York')", "1969-12-31 19:00 EST"), Prepared(format_timestamp)),
@@ -36,18 +36,18 @@ pub(super) const ROWS: &[Function] = &[
         ("FROM_UNIXTIME(1500)", "1970-01-01T00:00:01.500"), Plain(|args| Ok(Value::Timestamp(integer(args, 0))))),
     Function::new("PARSE_DATE", &["(text STRING, pattern STRING) DATE"], "The date at the start of a text. A month or day that is too large continues in the next year or month.",
         ("PARSE_DATE('2/30/2024', 'MM/dd/yyyy')", "2024-03-01"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Date(pattern.parse_date_leniently::<BundledRules>(text(args, 0)).map_err(ValueError::mismatch)?))))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Date(pattern.parse_date_leniently::<BundledRules>(text(args, 0))?))))),
     Function::new("PARSE_TIME", &["(text STRING, pattern STRING) TIME"], "The time in a text.", ("PARSE_TIME('1:05:09 pm', 'h:mm:ss a')", "13:05:09"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Time(pattern.parse_time::<BundledRules>(text(args, 0)).map_err(ValueError::mismatch)? as i32))))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Time(pattern.parse_time::<BundledRules>(text(args, 0))? as i32))))),
     Function::new("PARSE_TIMESTAMP", &["(text STRING, pattern STRING) TIMESTAMP", "(text STRING, pattern STRING, zone STRING) TIMESTAMP"],
         "The timestamp in a text. The zone, by default UTC, applies unless the text has one.",
         ("PARSE_TIMESTAMP('2024-07-01 12:00', 'yyyy-MM-dd HH:mm', 'Europe/Berlin')", "2024-07-01T10:00:00.000"),
-        Prepared(|call| with_zone(call, |pattern, zone, args| Ok(Value::Timestamp(pattern.parse_timestamp(text(args, 0), zone).map_err(ValueError::mismatch)?))))),
+        Prepared(|call| with_zone(call, |pattern, zone, args| Ok(Value::Timestamp(pattern.parse_timestamp(text(args, 0), zone)?))))),
     Function::new("STRINGTODATE", &["(text STRING, pattern STRING) INT"], "The date in a text, as days since 1970.", ("STRINGTODATE('19700111', 'yyyyMMdd')", "10"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.parse_date::<BundledRules>(text(args, 0)).map_err(ValueError::mismatch)?.into())))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.parse_date::<BundledRules>(text(args, 0))?.into())))),
     Function::new("STRINGTOTIMESTAMP", &["(text STRING, pattern STRING) BIGINT", "(text STRING, pattern STRING, zone STRING) BIGINT"],
         "As PARSE_TIMESTAMP, in milliseconds since 1970.", ("STRINGTOTIMESTAMP('01:00:02 +01:00', 'HH:mm:ss xxx')", "2000"),
-        Prepared(|call| with_zone(call, |pattern, zone, args| Ok(pattern.parse_timestamp(text(args, 0), zone).map_err(ValueError::mismatch)?.into())))),
+        Prepared(|call| with_zone(call, |pattern, zone, args| Ok(pattern.parse_timestamp(text(args, 0), zone)?.into())))),
     Function::new("TIMEADD", OF_TIME, "A later time, which continues after midnight.",
         ("TIMEADD(HOURS, 2, PARSE_TIME('23:00:01', 'HH:mm:ss'))", "01:00:01"), Plain(|args| shift(args, 1))),
     Function::new("TIMESTAMPADD", OF_TIMESTAMP, "A later timestamp.", ("TIMESTAMPADD(MINUTES, 90, FROM_UNIXTIME(0))", "1970-01-01T01:30:00.000"), Plain(|args| shift(args, 1))),
@@ -72,48 +72,53 @@ fn shift(args: &[Value], sign: i64) -> Outcome {
     shifted.ok_or_else(|| ValueError::out_of_range("The result is out of range."))
 }
 
-fn or_now(call: &Call<'_>, unit_ms: i64, convert: fn(i64) -> Value) -> Result<Bound, String> {
+fn or_now(call: &Call<'_>, unit_ms: i64, convert: fn(i64) -> Value) -> Result<Bound, ValueError> {
     let host = call.host.clone();
     Ok(Box::new(move |args| {
         Ok(convert(args.first().and_then(Value::as_i64).unwrap_or_else(|| host.now_ms().div_euclid(unit_ms))))
     }))
 }
 
-fn with_pattern(call: &Call<'_>, body: fn(&DateTimeFormatter, &[Value]) -> Outcome) -> Result<Bound, String> {
-    Ok(Compiled::new(call, 1, DateTimeFormatter::compile)?.bind(body))
+fn compile_pattern(pattern: &str) -> Result<DateTimeFormatter, ValueError> {
+    Ok(DateTimeFormatter::compile(pattern)?)
+}
+
+fn find_zone(id: &str) -> Result<Zone, ValueError> {
+    Ok(Zone::find(id)?)
+}
+
+fn with_pattern(
+    call: &Call<'_>,
+    body: fn(&DateTimeFormatter, &[Value]) -> Outcome,
+) -> Result<Bound, ValueError> {
+    Ok(Compiled::new(call, 1, compile_pattern)?.bind(body))
 }
 
 fn with_zone(
     call: &Call<'_>,
     body: fn(&DateTimeFormatter, &Zone, &[Value]) -> Outcome,
-) -> Result<Bound, String> {
-    let (pattern, mut zone) =
-        (Compiled::new(call, 1, DateTimeFormatter::compile)?, Compiled::new(call, 2, Zone::find)?);
+) -> Result<Bound, ValueError> {
+    let (pattern, mut zone) = (Compiled::new(call, 1, compile_pattern)?, Compiled::new(call, 2, find_zone)?);
     if call.types.len() < 3 {
         zone.constant = Some(Zone::utc());
     }
     Ok(Box::new(move |args| pattern.with(args, |pattern| zone.with(args, |zone| body(pattern, zone, args)))))
 }
 
-fn format_date(call: &Call<'_>) -> Result<Bound, String> {
-    with_pattern(call, |pattern, args| {
-        Ok(pattern.format_date(integer(args, 0) as i32).map_err(ValueError::argument)?.into())
-    })
+fn format_date(call: &Call<'_>) -> Result<Bound, ValueError> {
+    with_pattern(call, |pattern, args| Ok(pattern.format_date(integer(args, 0) as i32)?.into()))
 }
 
-fn format_timestamp(call: &Call<'_>) -> Result<Bound, String> {
-    with_zone(call, |pattern, zone, args| {
-        Ok(pattern.format_timestamp(integer(args, 0), zone).map_err(ValueError::argument)?.into())
-    })
+fn format_timestamp(call: &Call<'_>) -> Result<Bound, ValueError> {
+    with_zone(call, |pattern, zone, args| Ok(pattern.format_timestamp(integer(args, 0), zone)?.into()))
 }
 
-fn convert_tz(call: &Call<'_>) -> Result<Bound, String> {
-    let (from, to) = (Compiled::new(call, 1, Zone::find)?, Compiled::new(call, 2, Zone::find)?);
+fn convert_tz(call: &Call<'_>) -> Result<Bound, ValueError> {
+    let (from, to) = (Compiled::new(call, 1, find_zone)?, Compiled::new(call, 2, find_zone)?);
     Ok(Box::new(move |args| {
         let at = integer(args, 0);
-        let offset_ms = |zone: &Zone| zone.offset_ms(at).map_err(ValueError::out_of_range);
         from.with(args, |from| {
-            to.with(args, |to| Ok(Value::Timestamp(offset_ms(to)? - offset_ms(from)? + at)))
+            to.with(args, |to| Ok(Value::Timestamp(to.offset_ms(at)? - from.offset_ms(at)? + at)))
         })
     }))
 }

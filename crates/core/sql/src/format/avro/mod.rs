@@ -7,6 +7,7 @@ use headwater_schema::{AvroShape, AvroType};
 use serde_json::Value as Json;
 
 use super::registry::Expansion;
+use crate::error::{Error, Result};
 use crate::types::{Field, Type};
 
 /// The Avro record name that ksqlDB uses. Schemas need this name to be compatible with subjects that ksqlDB has registered.
@@ -148,8 +149,8 @@ fn node(avro: AvroType<'_>) -> Node {
 
 /// Derives the Avro schema that Kafka Connect would generate: every field is nullable, and a map is a list of entries because its keys
 /// are nullable.
-pub(super) fn derive(ty: &Type, name: &str) -> Result<String, String> {
-    let nullable = |ty: &Type, name: &str| Ok::<_, String>(format!(r#"["null",{}]"#, derive(ty, name)?));
+pub(super) fn derive(ty: &Type, name: &str) -> Result<String> {
+    let nullable = |ty: &Type, name: &str| Ok::<_, Error>(format!(r#"["null",{}]"#, derive(ty, name)?));
     let record = |fields: &[Field], name: &str, extra: &str| {
         let mut members = Vec::new();
         for Field { name: field, ty } in fields {
@@ -157,7 +158,7 @@ pub(super) fn derive(ty: &Type, name: &str) -> Result<String, String> {
             let ty = nullable(ty, &format!("{name}_{field}"))?;
             members.push(format!(r#"{{"name":"{field}","type":{ty},"default":null}}"#));
         }
-        Ok::<_, String>(format!(
+        Ok::<_, Error>(format!(
             r#"{{"type":"record","name":{},"fields":[{}]{extra}}}"#,
             Json::from(name),
             members.join(",")

@@ -9,6 +9,7 @@ use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufTy
 
 use super::ProtobufNulls;
 use super::registry::{Expansion, check_field_name};
+use crate::error::Result;
 use crate::types::{Field, Type};
 
 pub(crate) struct Layout {
@@ -125,11 +126,7 @@ fn scalar_type(ty: &ProtobufType) -> Option<Type> {
 }
 
 /// Derives the Protobuf schema for SQL fields as Kafka Connect would, with the default message names `ConnectDefault1` and so on.
-pub(super) fn derive(
-    fields: &[Field],
-    full_name: Option<&str>,
-    nulls: ProtobufNulls,
-) -> Result<String, String> {
+pub(super) fn derive(fields: &[Field], full_name: Option<&str>, nulls: ProtobufNulls) -> Result<String> {
     let name = full_name.unwrap_or("ConnectDefault1");
     let (package, name) = name
         .rsplit_once('.')
@@ -147,7 +144,7 @@ struct Deriver {
 }
 
 impl Deriver {
-    fn message(&mut self, name: &str, fields: &[Field]) -> Result<String, String> {
+    fn message(&mut self, name: &str, fields: &[Field]) -> Result<String> {
         let (mut lines, mut nested) = (String::new(), String::new());
         for (field, number) in fields.iter().zip(1..) {
             check_field_name(&field.name, "Protobuf")?;
@@ -180,12 +177,7 @@ impl Deriver {
     }
 
     /// Appends the declaration of a nested Protobuf message with these fields to `declarations`, and returns its generated name.
-    fn nested(
-        &mut self,
-        suffix: &str,
-        fields: &[Field],
-        declarations: &mut String,
-    ) -> Result<String, String> {
+    fn nested(&mut self, suffix: &str, fields: &[Field], declarations: &mut String) -> Result<String> {
         self.messages += 1;
         let name = format!("ConnectDefault{}{suffix}", self.messages);
         *declarations += &self.message(&name, fields)?;

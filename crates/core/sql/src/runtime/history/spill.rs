@@ -5,7 +5,6 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
-use std::fmt::Display;
 use std::ops::Range;
 
 use headwater_schema::binary::avro::{write_bytes, write_long};
@@ -65,10 +64,11 @@ pub(super) struct Spill {
     reserved_bytes: usize,
 }
 
-fn failed(cause: impl Display) -> Error {
+fn failed(cause: impl std::error::Error + Send + Sync + 'static) -> Error {
     Error::unavailable(format!(
         "A table does not fit into the query's memory, and its temporary file failed: {cause}"
     ))
+    .with_cause(cause)
 }
 
 fn write_entry((columns, window): &Key, version: &Version, out: &mut Vec<u8>) {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::Memory;
 use super::spill::{Spill, Version};
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::format::internal::read_row;
 use crate::host::Host;
 use crate::runtime::decoder::Key;
@@ -144,7 +144,7 @@ impl Table {
         {
             bytes += NODE_BYTES;
             if !version.is_deletion() {
-                let row = read_row(&version.row).map_err(Error::new)?;
+                let row = read_row(&version.row)?;
                 bytes += row_bytes(&row);
                 batch.push((row, version.timestamp));
             }

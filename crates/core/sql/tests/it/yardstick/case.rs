@@ -66,11 +66,14 @@ fn add_topic(world: &mut World, topic: &Json) -> Result<(), String> {
         let references: Vec<_> = references.iter().map(|(name, text)| Dependency { name, text }).collect();
         let schema = Schema::parse(kind, &text, &references).map_err(|error| error.to_string())?;
         let next = world.registry.schemas.lock().expect("not poisoned").len() as i32 + 1;
-        world.registry.add(
-            &format!("{name}-{part}"),
-            Some(topic.number(&format!("{part}SchemaId")).map_or(next, |id| id as i32)),
-            &schema,
-        )?;
+        world
+            .registry
+            .add(
+                &format!("{name}-{part}"),
+                Some(topic.number(&format!("{part}SchemaId")).map_or(next, |id| id as i32)),
+                &schema,
+            )
+            .map_err(|error| error.to_string())?;
     }
     Ok(())
 }
@@ -123,15 +126,17 @@ fn serialize(world: &World, source: &Source, part: Part, json: &Json) -> Result<
             Ok(Some(json.plain().into()))
         }
         _ => {
-            let value = read_json(&json.to_string(), &record_type(source, part))?;
+            let value = read_json(&json.to_string(), &record_type(source, part))
+                .map_err(|error| error.to_string())?;
             let row = if source.format(part).unwrapped {
                 vec![value]
             } else {
                 value.as_slice().unwrap_or_default().to_vec()
             };
-            Ok(RecordWriter::new(source, &world.host)
+            RecordWriter::new(source, &world.host)
                 .map_err(|error| error.to_string())?
-                .write_part(part, &row)?)
+                .write_part(part, &row)
+                .map_err(|error| error.to_string())
         }
     }
 }
@@ -158,7 +163,8 @@ fn deserialize(world: &World, source: &Source, part: Part, bytes: Option<&[u8]>)
         _ => {
             let mut row = RecordReader::new(source, &world.host)
                 .map_err(|error| error.to_string())?
-                .read(part, bytes)?;
+                .read(part, bytes)
+                .map_err(|error| error.to_string())?;
             let value = if source.format(part).unwrapped {
                 row.pop().unwrap_or_default()
             } else {

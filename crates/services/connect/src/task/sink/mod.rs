@@ -104,7 +104,7 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     consumer.report_discontinuities().await.map_err(connect_error)?;
     let subscribed = match &config.topics_regex {
         Some(pattern) => {
-            let translated = java::full_match_regex(pattern).map_err(ConnectError::config)?;
+            let translated = java::full_match_regex(pattern)?;
             consumer.subscribe_pattern(translated.as_str()).await
         }
         None => {

@@ -271,6 +271,7 @@ async fn on_disk<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send 
             "Cannot sort in {} (see TMPDIR): {error}",
             std::env::temp_dir().display()
         ))
+        .with_source(error)
     })
 }
 

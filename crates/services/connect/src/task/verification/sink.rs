@@ -55,7 +55,7 @@ async fn topics(job: &Job) -> Result<Vec<String>> {
     let Some(pattern) = &config.topics_regex else {
         return Ok(config.topics.iter().filter(|name| !name.is_empty()).cloned().collect());
     };
-    let pattern = java::full_match_regex(pattern).map_err(ConnectError::config)?;
+    let pattern = java::full_match_regex(pattern)?;
     let topics = job.worker.connector_admin(&job.connector)?.list_topics().await.map_err(connect_error)?;
     Ok(topics.into_iter().map(|topic| topic.name).filter(|name| pattern.is_match(name)).collect())
 }

@@ -95,7 +95,7 @@ fn describe(server: &SharedServer, resource: &DescribeConfigsResource) -> Result
     match ResourceType(resource.resource_type) {
         ResourceType::TOPIC => {
             topic_name::validate(name)
-                .map_err(|message| ApiError::new(ErrorCode::InvalidTopicException, message))?;
+                .map_err(|error| ApiError::new(ErrorCode::InvalidTopicException, error.to_string()))?;
             match resources::topic(server, name) {
                 Some(entries) => Ok(entries),
                 None => Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, "")),

@@ -54,7 +54,7 @@ fn check(request: &Request<'_>, message: &ShareGroupHeartbeatRequest) -> Result<
     if !request.peer.denied_topics(AclOperation::Describe, subscribed).is_empty() {
         return Err((ErrorCode::TopicAuthorizationFailed, None));
     }
-    check_heartbeat(message).map_err(|why| (ErrorCode::InvalidRequest, Some(why.to_owned())))
+    check_heartbeat(message).map_err(|why| (ErrorCode::InvalidRequest, Some(why.to_string())))
 }
 
 async fn initialize(broker: &Broker, group: &str, initialization: Initialization) {

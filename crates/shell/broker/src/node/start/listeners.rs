@@ -50,7 +50,7 @@ pub(super) async fn bind(
             _ => runtime.listen(address, options).await,
         };
         let listener = listener.map_err(failed)?;
-        let tls = tls::of_listener(runtime, config, &wanted.name).map_err(NodeError::Certificate)?;
+        let tls = tls::of_listener(runtime, config, &wanted.name)?;
         let tls = tls.map(|tls| Arc::new(ArcSwap::from_pointee(tls)));
         let address = listener.local_addr();
         let bound = Bound { name: wanted.name.as_str().into(), scope, address, tls };

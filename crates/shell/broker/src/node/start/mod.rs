@@ -75,7 +75,7 @@ pub async fn start_with(
     let live = LiveConfig::new(config.clone());
     let storage = Storage::new(runtime.clone(), live.shared(), Arc::clone(&data));
     let groups = GroupCoordinators::new(runtime.clone(), Arc::clone(&live), Arc::clone(&storage.partitions));
-    let links = Links::new(runtime, &config.links).map_err(NodeError::Certificate)?;
+    let links = Links::new(runtime, &config.links)?;
     let table = Arc::clone(&storage.partitions);
     let transactions =
         TransactionCoordinators::new(runtime.clone(), Arc::clone(&live), table, Arc::clone(&groups), &links);
@@ -96,8 +96,7 @@ pub async fn start_with(
     let acceptors = Acceptors::new(runtime);
     let (of_controller, of_broker): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
-    let mut tasks =
-        Tasks(shared.logins.start(runtime, &config, &shared.quorum).await.map_err(NodeError::Certificate)?);
+    let mut tasks = Tasks(shared.logins.start(runtime, &config, &shared.quorum).await?);
     // Start certificate renewal before connecting to the quorum, because an expired certificate may prevent that connection.
     tasks.0.extend(renew_certificates(&shared, &bound, &metrics.endpoint));
     let mut of_controller = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));

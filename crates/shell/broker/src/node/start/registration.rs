@@ -157,7 +157,7 @@ async fn report_lost(broker: &Broker, lost: &[TopicIdPartition], deadline: Tick)
             if broker.runtime.now() >= deadline {
                 return Err(NodeError::Registration(format!("cannot report lost replicas: {why}")));
             }
-            tracing::info!(why, "cannot report lost replicas to the controller; retrying");
+            tracing::info!(why = why.to_string(), "cannot report lost replicas to the controller; retrying");
             broker.runtime.sleep(REGISTER_AGAIN).await;
         }
     }
@@ -178,7 +178,7 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
         match heartbeat(broker, false).await {
             Ok(answer) if !answer.is_fenced => {}
             Ok(_) if !is_remote => return Err(NodeError::Registration("it stays fenced".to_owned())),
-            Err(why) if !is_remote => return Err(NodeError::Registration(why)),
+            Err(why) if !is_remote => return Err(NodeError::Registration(why.to_string())),
             // Retry the heartbeat after a pause, because the active controller may have changed.
             _ => {
                 broker.runtime.sleep(ASK_AGAIN).await;

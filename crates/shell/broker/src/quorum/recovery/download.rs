@@ -1,12 +1,11 @@
 //! Reads the latest metadata snapshot of a recovered quorum, with the credentials of a stopped node and without joining it.
 
-use std::fmt;
 use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
 use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, NodeId, Offset, Uuid};
 use headwater_link::{Link, LinkError};
-use headwater_metadata::{Changes, Image};
+use headwater_metadata::{Changes, Image, ReplayError};
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::fetch_snapshot_request::{
     FetchSnapshotRequest, PartitionSnapshot, SnapshotId, TopicSnapshot,
@@ -16,28 +15,30 @@ use headwater_runtime::Runtime;
 
 use super::probe::{TIMEOUT_MS, connect};
 use crate::quorum::quorum_links::send;
-use crate::quorum::{QuorumConfig, storage};
+use crate::quorum::{QuorumConfig, UnusableSnapshot, storage};
 
 /// The size of one FetchSnapshot chunk, well below the connection's response size limit.
 const CHUNK_BYTES: i32 = 512 << 10;
 
-#[derive(Debug)]
+/// Why the controller's snapshot cannot be downloaded.
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum DownloadError {
+    #[error(transparent)]
     Link(LinkError),
+    #[error("{}", rejection(*.0))]
     Rejected(ErrorCode),
-    Malformed(String),
+    #[error("the controller's snapshot is unreadable: a response is empty")]
+    EmptyResponse,
+    #[error("the controller's snapshot is unreadable: {0}")]
+    Malformed(UnusableSnapshot),
+    #[error("the controller's snapshot is unreadable: {0}")]
+    Replay(ReplayError),
 }
 
-impl fmt::Display for DownloadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Link(error) => error.fmt(f),
-            Self::Rejected(ErrorCode::NotLeaderOrFollower) => {
-                f.write_str("that node is not the active controller")
-            }
-            Self::Rejected(code) => write!(f, "the controller responds with {}", code.name()),
-            Self::Malformed(why) => write!(f, "the controller's snapshot is unreadable: {why}"),
-        }
+fn rejection(code: ErrorCode) -> String {
+    match code {
+        ErrorCode::NotLeaderOrFollower => "that node is not the active controller".to_owned(),
+        code => format!("the controller responds with {}", code.name()),
     }
 }
 
@@ -60,7 +61,7 @@ pub(crate) async fn latest_snapshot(
     let mut image = Image::default();
     let mut changes = Changes::default();
     for record in &snapshot.records {
-        image.replay(record, &mut changes).map_err(|error| DownloadError::Malformed(error.to_string()))?;
+        image.replay(record, &mut changes).map_err(DownloadError::Replay)?;
     }
     Ok((Offset(id.end_offset), image))
 }
@@ -93,8 +94,11 @@ impl Download<'_> {
         };
         let mut response = self.send(&request).await?;
         check(response.error_code)?;
-        let partition =
-            response.responses.pop().and_then(|mut topic| topic.partitions.pop()).ok_or_else(empty)?;
+        let partition = response
+            .responses
+            .pop()
+            .and_then(|mut topic| topic.partitions.pop())
+            .ok_or(DownloadError::EmptyResponse)?;
         check(partition.error_code)?;
         Ok(SnapshotId { end_offset: partition.snapshot_id.end_offset, epoch: partition.snapshot_id.epoch })
     }
@@ -116,12 +120,15 @@ impl Download<'_> {
             };
             let mut response = self.send(&request).await?;
             check(response.error_code)?;
-            let chunk =
-                response.topics.pop().and_then(|mut topic| topic.partitions.pop()).ok_or_else(empty)?;
+            let chunk = response
+                .topics
+                .pop()
+                .and_then(|mut topic| topic.partitions.pop())
+                .ok_or(DownloadError::EmptyResponse)?;
             check(chunk.error_code)?;
             match chunk.unaligned_records {
                 Records::Bytes(more) if !more.is_empty() => bytes.extend_from_slice(&more),
-                _ => return Err(empty()),
+                _ => return Err(DownloadError::EmptyResponse),
             }
             if bytes.len() as i64 >= chunk.size {
                 return Ok(bytes);
@@ -140,8 +147,4 @@ fn check(code: i16) -> Result<(), DownloadError> {
         ErrorCode::None => Ok(()),
         code => Err(DownloadError::Rejected(code)),
     }
-}
-
-fn empty() -> DownloadError {
-    DownloadError::Malformed("a response is empty".to_owned())
 }

@@ -12,7 +12,7 @@ use headwater_records::BatchView;
 use headwater_runtime::Random;
 
 use super::super::codes::is_passing;
-use super::super::record::decode_chosen;
+use super::super::record::{CorruptBatch, decode_chosen};
 use super::super::{Stage, Switch, Topic};
 use crate::client::{Client, Connection, Lost};
 use crate::history::PartitionId;
@@ -111,6 +111,17 @@ pub(super) async fn fetch(
     }
 }
 
+/// What is wrong with the records of a Fetch response.
+#[derive(Debug, thiserror::Error)]
+enum InvalidResponse {
+    #[error(transparent)]
+    Corrupt(#[from] CorruptBatch),
+    #[error("{offset} was served above the last stable offset {last_stable}")]
+    Unstable { offset: i64, last_stable: i64 },
+    #[error("the record at {0} was not produced by the workload")]
+    UnknownRecord(i64),
+}
+
 /// Extracts the records that a consumer would deliver from a response.
 fn given(
     data: &PartitionData,
@@ -118,7 +129,7 @@ fn given(
     incarnation: usize,
     from: i64,
     committed: bool,
-) -> Result<CommittedRead, String> {
+) -> Result<CommittedRead, InvalidResponse> {
     let bytes = match &data.records {
         Records::Bytes(bytes) => bytes.as_slice(),
         _ => &[],
@@ -143,14 +154,12 @@ fn given(
     };
     let (seen, next) = decode_chosen(bytes, place, incarnation, choose)?;
     if let Some(beyond) = beyond {
-        return Err(format!("{beyond} was served above the last stable offset {}", data.last_stable_offset));
+        return Err(InvalidResponse::Unstable { offset: beyond, last_stable: data.last_stable_offset });
     }
     let seen = seen.into_iter().filter(|seen| seen.offset >= from);
     let known = |seen: crate::history::ConsumedRecord| {
-        seen.id
-            .map(|id| (seen.offset, id))
-            .ok_or(format!("the record at {} was not produced by the workload", seen.offset))
+        seen.id.map(|id| (seen.offset, id)).ok_or(InvalidResponse::UnknownRecord(seen.offset))
     };
-    let records = seen.map(known).collect::<Result<_, String>>()?;
+    let records = seen.map(known).collect::<Result<_, InvalidResponse>>()?;
     Ok(CommittedRead { incarnation, place, from, to: next.max(from), records })
 }

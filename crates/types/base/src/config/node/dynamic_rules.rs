@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::dynamic::{base_name, same_keys};
+use super::dynamic_error::{BrokerChangeError, ReconfigurationError};
 use super::{
     NodeConfig, Values, definition, encryption, links, listeners, logins, network, remote, rules, support,
 };
@@ -62,37 +63,29 @@ pub struct BrokerChange<'a> {
 /// Checks a change of dynamic broker configuration.
 ///
 /// # Errors
-/// Kafka's error message (error code `INVALID_REQUEST`), or ours for a change or restriction that this build does not support.
-pub fn check_broker_change(change: &BrokerChange<'_>) -> Result<(), String> {
+/// The change violates one of Kafka's rules, or this build cannot apply it.
+pub fn check_broker_change(change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
     check_names(change)?;
     let values = resulting(change)?;
-    check_together(&values, change.file).map_err(|error| error.0)?;
-    reconfigurable(&values, change).map_err(|what| {
-        format!(
-            "Invalid value org.apache.kafka.common.config.ConfigException: {what} for configuration Invalid dynamic \
-             configuration"
-        )
-    })?;
+    check_together(&values, change.file)?;
+    reconfigurable(&values, change).map_err(BrokerChangeError::Reconfiguration)?;
     check_support(&values, change)
 }
 
-fn check_names(change: &BrokerChange<'_>) -> Result<(), String> {
-    let refuse = |what: &str, mut names: Vec<&str>| {
+fn check_names(change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
+    let refuse = |error: fn(Vec<String>) -> BrokerChangeError, mut names: Vec<&str>| {
         if names.is_empty() {
             return Ok(());
         }
         java::hash_set_order(&mut names);
-        Err(format!("{what}: [{}]", names.join(", ")))
+        Err(error(names.into_iter().map(str::to_owned).collect()))
     };
     let named = |matches: &dyn Fn(&str) -> bool| -> Vec<&str> {
         change.entries.keys().map(String::as_str).filter(|name| matches(name)).collect()
     };
     let of_scope = |name: &str, scope| definition(name).is_some_and(|row| row.scope == scope);
-    refuse("Cannot update these configs dynamically", named(&|name| of_scope(name, Scope::ReadOnly)))?;
-    refuse(
-        "These security configs can be dynamically updated only per-listener using the listener prefix",
-        named(&|name| FOR_ONE_LISTENER.contains(&name)),
-    )?;
+    refuse(BrokerChangeError::ReadOnly, named(&|name| of_scope(name, Scope::ReadOnly)))?;
+    refuse(BrokerChangeError::NeedsListenerPrefix, named(&|name| FOR_ONE_LISTENER.contains(&name)))?;
     for (name, text) in change.entries {
         // Only the listener prefix is stripped, so a setting with a mechanism prefix is not type-checked.
         let key = match name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.')) {
@@ -100,7 +93,7 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), String> {
             None => name,
         };
         if let Some(row) = definition(key) {
-            row.parse(text).map_err(|error| error.0)?;
+            row.parse(text)?;
         }
     }
     let own = |name: &str| match base_name(name) {
@@ -108,18 +101,18 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), String> {
         None => of_scope(name, Scope::PerBroker),
     };
     let wrong = if change.of_one { Vec::new() } else { named(&own) };
-    refuse("Cannot update these configs at default cluster level, broker id must be specified", wrong)
+    refuse(BrokerChangeError::NeedsBrokerId, wrong)
 }
 
 /// The effective values after the change.
-fn resulting(change: &BrokerChange<'_>) -> Result<Values, String> {
+fn resulting(change: &BrokerChange<'_>) -> Result<Values, BrokerChangeError> {
     let mut values = change.file.values.clone();
     let (all, own) =
         if change.of_one { (change.other, change.entries) } else { (change.entries, change.other) };
     for (name, text) in all.iter().chain(own) {
         let Some(row) = definition(name) else { continue };
         same_keys(name).iter().for_each(|same| values.forget(same));
-        values.insert(row, row.parse(text).map_err(|error| error.0)?);
+        values.insert(row, row.parse(text)?);
     }
     Ok(values)
 }
@@ -148,7 +141,7 @@ fn check_together(values: &Values, file: &NodeConfig) -> Result<(), ConfigError>
 
 /// Validates a dynamic broker configuration change against component-specific rules, such as that a thread count may at most double or
 /// halve.
-fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), String> {
+fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), ReconfigurationError> {
     let old = &change.current.values;
     let differs = |key: &str| values.value(key) != old.value(key);
     for key in THREADS {
@@ -158,19 +151,15 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Stri
     }
     let (cleaners, before) = (values.long("log.cleaner.threads"), old.long("log.cleaner.threads"));
     if cleaners < before / 2 {
-        return Err(format!(
-            "Log cleaner threads cannot be reduced to less than half the current value {before}"
-        ));
+        return Err(ReconfigurationError::TooFewCleanerThreads { old: before });
     }
     if cleaners > before * 2 {
-        return Err(format!(
-            "Log cleaner threads cannot be increased to more than double the current value {before}"
-        ));
+        return Err(ReconfigurationError::TooManyCleanerThreads { old: before });
     }
     for key in ["max.connections", "max.connection.creation.rate"] {
         let changed = differs(key).then(|| values.long(key));
         if changed.into_iter().chain(for_listeners(change.entries, key)).any(|limit| limit <= 0) {
-            return Err(format!("Invalid {key} 0"));
+            return Err(ReconfigurationError::ConnectionLimit { name: key });
         }
     }
     if values != old {
@@ -178,9 +167,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Stri
     }
     let reporter = "org.apache.kafka.common.metrics.JmxReporter";
     if differs("metric.reporters") && values.list("metric.reporters").iter().any(|class| class != reporter) {
-        return Err("Validation of dynamic config update of Set(metric.reporters) failed with class class \
-                    kafka.server.DynamicMetricsReporters"
-            .to_owned());
+        return Err(ReconfigurationError::MetricReporters);
     }
     Ok(())
 }
@@ -191,15 +178,13 @@ fn for_listeners(entries: &Entries, key: &str) -> Vec<i64> {
     of_listeners.filter_map(|(_, text)| text.trim().parse().ok()).collect()
 }
 
-fn threads(key: &str, old: i64, new: i64) -> Result<(), String> {
-    let refuse =
-        |why: String| Err(format!("Dynamic thread count update validation failed for {key}={new}, {why}"));
+fn threads(name: &'static str, old: i64, new: i64) -> Result<(), ReconfigurationError> {
     if new == old {
         Ok(())
     } else if new < old / 2 {
-        refuse(format!("value should be at least half the current value {old}"))
+        Err(ReconfigurationError::TooFewThreads { name, old, new })
     } else if new > old * 2 {
-        refuse(format!("value should not be greater than double the current value {old}"))
+        Err(ReconfigurationError::TooManyThreads { name, old, new })
     } else {
         Ok(())
     }
@@ -207,17 +192,15 @@ fn threads(key: &str, old: i64, new: i64) -> Result<(), String> {
 
 /// Rejects dynamic configuration changes that this release cannot apply, so that operators do not rely on a limit or protection that is
 /// not in effect.
-fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), String> {
+fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
     let before = &change.current.values;
     if ["listeners", "listener.security.protocol.map"]
         .iter()
         .any(|key| values.value(key) != before.value(key))
     {
-        let new = listeners::read(values, change.file.roles).map_err(|error| error.0)?;
+        let new = listeners::read(values, change.file.roles)?;
         if new != change.file.listeners {
-            return Err("listeners cannot change while the node runs in this build: set them in its file and restart \
-                        it"
-            .to_owned());
+            return Err(BrokerChangeError::ListenersChanged);
         }
     }
     let restricts =
@@ -226,26 +209,21 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Strin
         let found = definition(name).filter(|row| restricts(row, text)).is_some()
             || support::prefixed_definition(name).is_some_and(|(_, support)| support == Support::Restricts);
         if found {
-            return Err(support::not_there(name).0);
+            return Err(support::not_there(name).into());
         }
     }
     if let Some(key) = change.entries.keys().find(|key| key.starts_with("ssl.")) {
-        return Err(format!(
-            "{key} cannot change for all listeners while the node runs in this build: set it for one, as \
-             listener.name.NAME.{key}, or in the node's file"
-        ));
+        return Err(BrokerChangeError::TlsForAllListeners { name: key.clone() });
     }
     let mut texts = change.file.texts.0.clone();
     let (all, own) =
         if change.of_one { (change.other, change.entries) } else { (change.entries, change.other) };
     texts.extend(all.iter().chain(own).map(|(name, text)| (name.clone(), text.clone())));
     if let Some(name) = change.entries.keys().find(|name| name.contains(".oauthbearer.")) {
-        return Err(format!(
-            "{name} cannot be set while the node runs: the OAUTHBEARER settings are read from its file"
-        ));
+        return Err(BrokerChangeError::OAuthBearerSetting { name: name.clone() });
     }
-    encryption::read(values, &texts, &change.file.listeners).map_err(|error| error.0)?;
-    links::read(values, &texts, &change.file.listeners, change.file.roles, &change.file.quorum)
-        .map_err(|error| error.0)?;
-    logins::read(values, &texts, &change.file.listeners).map(drop).map_err(|error| error.0)
+    encryption::read(values, &texts, &change.file.listeners)?;
+    links::read(values, &texts, &change.file.listeners, change.file.roles, &change.file.quorum)?;
+    logins::read(values, &texts, &change.file.listeners)?;
+    Ok(())
 }

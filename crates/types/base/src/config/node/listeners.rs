@@ -198,14 +198,37 @@ fn parse(
             .ok_or_else(|| broken(format!("No security protocol defined for listener {name}")))?;
         listeners.push(Listener { name, address, protocol });
     }
-    check_distinct(&listeners, &all, distinct_ports).map_err(broken)?;
+    check_distinct(&listeners, &all, distinct_ports).map_err(|conflict| broken(conflict.to_string()))?;
     Ok(listeners)
 }
 
-fn check_distinct(listeners: &[Listener], all: &str, distinct_ports: bool) -> Result<(), String> {
+/// A conflict between listeners. `all` is the configured list.
+#[derive(Debug, thiserror::Error)]
+enum Conflict<'a> {
+    #[error("Each listener must have a different name, listeners: [{all}]")]
+    Name { all: &'a str },
+    #[error("Each listener must have a different port, listeners: [{all}]")]
+    Port { all: &'a str },
+    #[error(
+        "Each listener must have a different port unless exactly one listener has an IPv4 address and the \
+         other IPv6 address, listeners: [{all}], port: {port}"
+    )]
+    MoreThanTwoOnPort { all: &'a str, port: u16 },
+    #[error(
+        "If you have two listeners on the same port then one needs to be IPv4 and the other IPv6, \
+         listeners: [{all}], port: {port}"
+    )]
+    SameIpVersion { all: &'a str, port: u16 },
+}
+
+fn check_distinct<'a>(
+    listeners: &[Listener],
+    all: &'a str,
+    distinct_ports: bool,
+) -> Result<(), Conflict<'a>> {
     let names: BTreeSet<&str> = listeners.iter().map(|listener| listener.name.as_str()).collect();
     if names.len() != listeners.len() {
-        return Err(format!("Each listener must have a different name, listeners: [{all}]"));
+        return Err(Conflict::Name { all });
     }
     if !distinct_ports {
         return Ok(());
@@ -218,19 +241,13 @@ fn check_distinct(listeners: &[Listener], all: &str, distinct_ports: bool) -> Re
         let is_v4 = |host: &&str| host.parse::<std::net::Ipv4Addr>().is_ok();
         let is_v6 = |host: &&str| host.parse::<std::net::Ipv6Addr>().is_ok();
         if !hosts.iter().all(|host| is_v4(host) || is_v6(host)) {
-            return Err(format!("Each listener must have a different port, listeners: [{all}]"));
+            return Err(Conflict::Port { all });
         }
         if hosts.len() > 2 {
-            return Err(format!(
-                "Each listener must have a different port unless exactly one listener has an IPv4 address and the \
-                 other IPv6 address, listeners: [{all}], port: {port}"
-            ));
+            return Err(Conflict::MoreThanTwoOnPort { all, port: *port });
         }
         if hosts.iter().filter(|host| is_v4(host)).count() != 1 {
-            return Err(format!(
-                "If you have two listeners on the same port then one needs to be IPv4 and the other IPv6, \
-                 listeners: [{all}], port: {port}"
-            ));
+            return Err(Conflict::SameIpVersion { all, port: *port });
         }
     }
     Ok(())

@@ -6,6 +6,7 @@
 mod authorizer;
 mod cleaner;
 mod dynamic;
+mod dynamic_error;
 mod dynamic_rules;
 mod encryption;
 mod group_rules;
@@ -28,6 +29,7 @@ use std::sync::Arc;
 pub use authorizer::AuthorizerConfig;
 pub use cleaner::CleanerConfig;
 pub use dynamic::{base_name, dynamic_entries, same_keys};
+pub use dynamic_error::{BrokerChangeError, ReconfigurationError};
 pub use dynamic_rules::{BrokerChange, check_broker_change};
 pub use encryption::{ClientCertificates, LinkEncryption, ListenerEncryption, METRICS_LISTENER};
 pub use groups::{BoundedValue, ConsumerGroupValues, GroupValues, OffsetsTopic, StreamsGroupValues};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{NodeConfig, Values, definition};
 use crate::config::remote::{MetadataTopicValues, SYSTEM_ENABLE};
-use crate::config::remote_rules;
+use crate::config::remote_rules::{self, TieredConfigError};
 use crate::config::value::ConfigError;
 
 const STORE_PREFIX: &str = "remote.log.storage.manager.impl.prefix";
@@ -27,12 +27,12 @@ pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result
             "{METADATA_CLASS}: the Java class {class} cannot be loaded. Only the default, TopicBasedRemoteLogMetadataManager, is built in"
         )));
     }
-    check_local_retention(values).map_err(ConfigError)?;
+    check_local_retention(values).map_err(|error| ConfigError(error.to_string()))?;
     metadata_topic(values, texts).map(drop)
 }
 
 /// Checks that the default local retention does not exceed the default total retention.
-pub(super) fn check_local_retention(values: &Values) -> Result<(), String> {
+pub(super) fn check_local_retention(values: &Values) -> Result<(), TieredConfigError> {
     for unit in ["ms", "bytes"] {
         let local = values.long(&format!("log.local.retention.{unit}"));
         remote_rules::check_local_retention(

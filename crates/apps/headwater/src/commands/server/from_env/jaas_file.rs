@@ -96,21 +96,35 @@ fn merged(modules: &[LoginModule], class: &str) -> Option<String> {
     Some(text + ";")
 }
 
-/// Splits a file of the form `NAME { MODULE …; MODULE …; };` (`sun.security.provider.ConfigFile`). No error quotes the file, which has
-/// passwords in it.
-fn sections(text: &str) -> Result<Sections, &'static str> {
+/// Why a JAAS file cannot be parsed. No error quotes the file, which contains passwords.
+#[derive(Debug, thiserror::Error)]
+enum SyntaxError {
+    #[error("a quote is not closed")]
+    UnclosedQuote,
+    #[error("a comment is not closed")]
+    UnclosedComment,
+    #[error("its last section is not closed")]
+    UnclosedSection,
+    #[error("a login module does not end with a semicolon")]
+    MissingSemicolon,
+    #[error("it does not consist of sections such as KafkaServer {{ … }};")]
+    NotASection,
+}
+
+/// Splits a file of the form `NAME { MODULE …; MODULE …; };` (`sun.security.provider.ConfigFile`).
+fn sections(text: &str) -> Result<Sections, SyntaxError> {
     let (mut sections, mut open, mut piece) = (Sections::new(), None, String::new());
     let mut rest = text;
     while let Some(letter) = rest.chars().next() {
         let mut length = letter.len_utf8();
         match (letter, &open) {
             ('"' | '\'', _) => {
-                length = quoted_length(rest, letter).ok_or("a quote is not closed")?;
+                length = quoted_length(rest, letter).ok_or(SyntaxError::UnclosedQuote)?;
                 piece.push_str(&rest[..length]);
             }
             ('/', _) => {
                 length = match rest.strip_prefix("/*") {
-                    Some(comment) => comment.find("*/").ok_or("a comment is not closed")? + "/**/".len(),
+                    Some(comment) => comment.find("*/").ok_or(SyntaxError::UnclosedComment)? + "/**/".len(),
                     None => rest.find(['\n', '\r']).unwrap_or(rest.len()),
                 };
                 piece.push(' ');
@@ -120,18 +134,14 @@ fn sections(text: &str) -> Result<Sections, &'static str> {
                 sections.entry(name.clone()).or_default().push(std::mem::take(&mut piece) + ";")
             }
             ('}', Some(_)) if piece.trim().is_empty() => open = None,
-            ('}', Some(_)) => return Err("a login module does not end with a semicolon"),
+            ('}', Some(_)) => return Err(SyntaxError::MissingSemicolon),
             (';', None) if piece.trim().is_empty() => {}
-            ('{' | '}' | ';', _) => return Err("it does not consist of sections such as KafkaServer { … };"),
+            ('{' | '}' | ';', _) => return Err(SyntaxError::NotASection),
             _ => piece.push(letter),
         }
         rest = &rest[length..];
     }
-    if open.is_some() || !piece.trim().is_empty() {
-        Err("its last section is not closed")
-    } else {
-        Ok(sections)
-    }
+    if open.is_some() || !piece.trim().is_empty() { Err(SyntaxError::UnclosedSection) } else { Ok(sections) }
 }
 
 /// The length in bytes of the leading quoted string, including both quotes. It must end on the same line.

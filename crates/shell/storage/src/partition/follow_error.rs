@@ -1,0 +1,54 @@
+//! The errors of a follower's log operations.
+
+use headwater_base::{LeaderEpoch, Offset};
+use headwater_log::{AppendError, LogError, RepairError};
+use headwater_records::BatchError;
+
+/// Why a follower's log operation failed, completely or partly.
+#[derive(Debug, thiserror::Error)]
+pub enum FollowError {
+    /// The role or the log end offset has changed since the fetch was sent.
+    #[error("the partition has another role by now")]
+    Outdated,
+    /// The disk is full. The log directory has already logged the condition.
+    #[error("the disk is full")]
+    NoSpace,
+    /// The log is temporarily unavailable. Retry later.
+    #[error(transparent)]
+    NotNow(Unavailable),
+    /// The records are damaged, or do not continue the log.
+    #[error(transparent)]
+    Corrupt(Corruption),
+    /// The disk failed.
+    #[error(transparent)]
+    Storage(LogError),
+}
+
+/// Why a follower's log is temporarily unavailable.
+#[derive(Debug, thiserror::Error)]
+pub enum Unavailable {
+    #[error("the log is being moved")]
+    Moving,
+    #[error("the log is being cut")]
+    Truncating,
+    /// Disk space, file descriptors or memory are exhausted.
+    #[error(transparent)]
+    Exhausted(LogError),
+}
+
+/// What is wrong with the fetched batches or with the follower's log.
+#[derive(Debug, thiserror::Error)]
+pub enum Corruption {
+    #[error("the batch at offset {offset} has leader epoch {found}, but the current one is {current}")]
+    NewerEpoch { offset: Offset, found: LeaderEpoch, current: LeaderEpoch },
+    #[error("no batch at byte {position} of the response: {cause}")]
+    Malformed { position: usize, cause: BatchError },
+    #[error("the batch at offset {offset}: {cause}")]
+    Checksum { offset: Offset, cause: BatchError },
+    #[error(transparent)]
+    Append(AppendError),
+    #[error(transparent)]
+    LocalLog(LogError),
+    #[error("cannot repair the log: {0}")]
+    Repair(RepairError),
+}
