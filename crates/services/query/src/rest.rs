@@ -58,8 +58,15 @@ fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T> {
     serde_json::from_slice(body).map_err(malformed)
 }
 
-fn read_statements(body: &[u8]) -> Result<(String, Session)> {
-    let request: Statements = read(body)?;
+/// Parses a request with statements. Every endpoint accepts both `sql` and `ksql`; `field` is the name that it documents.
+fn read_statements(body: &[u8], field: &str) -> Result<(String, Session)> {
+    let request: Statements = serde_json::from_slice(body).map_err(|error| {
+        // `serde_json` has no error code for a missing field.
+        match error.to_string().strip_prefix("missing field `sql`") {
+            Some(position) => malformed(format!("missing field `{field}`{position}")),
+            None => malformed(error),
+        }
+    })?;
     let properties = request.properties.into_iter().chain(request.streams_properties).flatten().collect();
     Ok((request.sql, Session::new(properties, request.session_variables.unwrap_or_default())?))
 }
@@ -110,7 +117,7 @@ async fn healthcheck(State(server): State<Arc<Server>>) -> Response {
 }
 
 async fn ksql(call: Call, body: Bytes) -> Result<Response> {
-    let (script, mut session) = read_statements(&body)?;
+    let (script, mut session) = read_statements(&body, "ksql")?;
     let mut entities = Vec::new();
     for (text, lines_before) in numbered(&script) {
         match execute(&call, &mut session, text, lines_before, Accepted::AllButQueries).await {
@@ -123,7 +130,8 @@ async fn ksql(call: Call, body: Bytes) -> Result<Response> {
 }
 
 async fn query(call: Call, headers: HeaderMap, body: Bytes) -> Result<Response> {
-    respond_with_rows(call, Layout::Objects { is_delimited: accepts(&headers, DELIMITED) }, &body).await
+    respond_with_rows(call, Layout::Objects { is_delimited: accepts(&headers, DELIMITED) }, &body, "ksql")
+        .await
 }
 
 async fn query_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<Response> {
@@ -131,11 +139,11 @@ async fn query_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<Res
         true => Layout::Objects { is_delimited: false },
         false => Layout::Arrays { is_delimited: !accepts(&headers, "application/json") },
     };
-    respond_with_rows(call, layout, &body).await
+    respond_with_rows(call, layout, &body, "sql").await
 }
 
-async fn respond_with_rows(call: Call, layout: Layout, body: &[u8]) -> Result<Response> {
-    let (script, mut session) = read_statements(body)?;
+async fn respond_with_rows(call: Call, layout: Layout, body: &[u8], field: &str) -> Result<Response> {
+    let (script, mut session) = read_statements(body, field)?;
     let [(text, lines_before)] = numbered(&script)[..] else {
         return Err(Failure::statement("This resource takes exactly one statement."));
     };
@@ -153,7 +161,7 @@ async fn respond_with_rows(call: Call, layout: Layout, body: &[u8]) -> Result<Re
 }
 
 async fn script(call: Call, body: Bytes) -> Result<Response> {
-    let (script, session) = read_statements(&body)?;
+    let (script, session) = read_statements(&body, "sql")?;
     let (mut output, response) = Output::new(Layout::Script);
     tokio::spawn(async move {
         let closed = output.until_closed();

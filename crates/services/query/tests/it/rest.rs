@@ -74,6 +74,13 @@ fn a_failure_names_its_statement_and_its_place() {
     assert_eq!((&failed["error_code"], failed["entities"].as_array().unwrap().len()), (&json!(40001), 1));
     assert_eq!(client.post("/ksql", "SELECT * FROM orders;").json()["error_code"], 40002);
     assert_eq!(client.send("POST", "/ksql", "{".to_owned()).json()["error_code"], 40000);
+    for (path, field) in
+        [("/sql/ksql", "ksql"), ("/query", "ksql"), ("/query-stream", "sql"), ("/sql/script", "sql")]
+    {
+        let body = client.send("POST", path, "{}".to_owned()).json();
+        let message = format!("The request's JSON is invalid: missing field `{field}` at line 1 column 2");
+        assert_eq!((&body["error_code"], &body["message"]), (&json!(40000), &json!(message)), "{path}");
+    }
     client.refused("CREATE STREAM a AS SELECT * FROM orders;", 40001, "query.persistent.active.limit");
     client.refused("SET 'bootstrap.servers'='localhost:1';", 40001, "cannot be set");
     client.refused("ASSERT TOPIC orders WITH (PARTITIONS=1) TIMEOUT 1 MILLISECOND;", 41700, "PARTITIONS=4");
