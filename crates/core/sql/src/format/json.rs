@@ -1,5 +1,8 @@
 //! The JSON format for keys and values. JSON is decoded directly into SQL rows. Scalars are converted from their original text, so that
 //! decimals lose no digits.
+//!
+//! Duplicate keys are handled as in ksqlDB: the last value is used, and the earlier ones need not have the right type. A key that has
+//! the same case as its field takes precedence over keys in any other case.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -31,15 +34,26 @@ pub enum JsonStyle {
 /// Parses JSON text as a value of the SQL type `ty`. A number may be given as a string, and a date or time as a number or a string. For
 /// STRING, any JSON value is accepted and converted to its text.
 pub fn read_json(text: &str, ty: &Type) -> Outcome {
-    read(text, Seed { ty, fit: Fit::Declared })
+    Seed { ty, fit: Fit::Declared }.read(text)
 }
 
-pub(crate) fn read<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Result<S::Value, ValueError> {
-    let mut deserializer = serde_json::Deserializer::from_str(text.strip_prefix('\u{feff}').unwrap_or(text));
+fn without_bom(text: &str) -> &str {
+    text.strip_prefix('\u{feff}').unwrap_or(text)
+}
+
+/// The members of a JSON object, with the last value of each key; `None` if the text is not an object.
+fn members(text: &str) -> Option<BTreeMap<String, &RawValue>> {
+    serde_json::from_str(without_bom(text)).ok()
+}
+
+/// Converts JSON while parsing it. Fails at the first value of a wrong type, even if a duplicate key would replace that value.
+fn read_streaming<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Result<S::Value, ValueError> {
+    let mut deserializer = serde_json::Deserializer::from_str(without_bom(text));
     let value = seed.deserialize(&mut deserializer).and_then(|value| deserializer.end().map(|()| value));
     value.map_err(|error| {
         let text = error.to_string();
         if error.is_data() {
+            // `serde_json` has no accessor for the message without its position.
             ValueError::mismatch(text.rsplit_once(" at line ").map_or(&*text, |it| it.0))
         } else {
             ValueError::malformed(format!("It is not JSON: {text}.")).with_source(error)
@@ -72,6 +86,36 @@ fn is_inferred_as(raw: &str, ty: &Type) -> bool {
 pub(crate) struct Seed<'a> {
     pub ty: &'a Type,
     pub fit: Fit,
+}
+
+impl Seed<'_> {
+    pub fn read(self, text: &str) -> Outcome {
+        read_streaming(text, self).or_else(|error| self.read_deduplicated(text).ok_or(error))
+    }
+
+    /// Resolves duplicate keys before converting their values. It parses each level of nesting again, so it is used only after
+    /// [`read_streaming`] has failed.
+    fn read_deduplicated(self, text: &str) -> Option<Value> {
+        match (self.ty, without_bom(text).trim_start().as_bytes().first()?) {
+            (Type::Struct(fields), b'{') => {
+                let object = Fields { fields, wanted: &[], capacity: fields.len(), fit: self.fit };
+                Some(Value::Struct(object.read_deduplicated(text)?.into()))
+            }
+            (Type::Map(_, ty), b'{') => {
+                let mut entries = BTreeMap::new();
+                for (key, value) in members(text)? {
+                    entries.insert(key.into(), Seed { ty, ..self }.read_deduplicated(value.get())?);
+                }
+                Some(Value::Map(entries.into()))
+            }
+            (Type::Array(ty), b'[') => {
+                let items: Vec<&RawValue> = serde_json::from_str(without_bom(text)).ok()?;
+                let values = items.iter().map(|item| Seed { ty, ..self }.read_deduplicated(item.get()));
+                values.collect::<Option<Row>>().map(Value::from)
+            }
+            _ => read_streaming(text, self).ok(),
+        }
+    }
 }
 
 impl<'de> DeserializeSeed<'de> for Seed<'_> {
@@ -199,6 +243,30 @@ pub(crate) struct Fields<'a> {
 }
 
 impl Fields<'_> {
+    pub fn read(self, text: &str) -> Result<Row, ValueError> {
+        read_streaming(text, self).or_else(|error| self.read_deduplicated(text).ok_or(error))
+    }
+
+    /// As [`Seed::read_deduplicated`], for a row.
+    fn read_deduplicated(self, text: &str) -> Option<Row> {
+        // Type inference includes the replaced values, so a strict check must include them too.
+        if self.fit == Fit::Strict {
+            return None;
+        }
+        // For each field, the member with the highest precedence: exact case first, then the latest position.
+        let mut chosen = vec![None; self.fields.len()];
+        for (name, value) in members(text)? {
+            if let Some(index) = find_field(self.fields, &name, 0).filter(|index| !self.skips(*index)) {
+                let precedence = (self.fields[index].name == name, value.get().as_ptr().addr());
+                chosen[index] = Some((precedence, value.get())).max(chosen[index]);
+            }
+        }
+        let values = self.fields.iter().zip(chosen).map(|(Field { ty, .. }, member)| {
+            Seed { ty, fit: self.fit }.read_deduplicated(member.map_or("null", |(_, value)| value))
+        });
+        values.collect()
+    }
+
     /// Whether a field can be skipped because the query does not use it. A field with a declared type is still read if its value could
     /// make the record invalid.
     pub fn skips(&self, index: usize) -> bool {
@@ -235,17 +303,22 @@ impl<'de> Visitor<'de> for Fields<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Row, A::Error> {
         let (mut row, mut hint) = (Row::with_capacity(self.capacity), 0);
         row.resize(self.fields.len(), Value::Null);
+        let mut exact_matches = FieldSet::default();
         while let Some(found) = members.next_key_seed(Member { fields: self.fields, hint })? {
             if found.is_none() && self.refuses_unknown() {
                 return Err(A::Error::custom("It has an unknown field."));
             }
             hint = found.map_or(hint, |(index, _)| index + 1);
-            let is_read =
-                |&(index, is_exact): &(usize, bool)| !self.skips(index) && (is_exact || row[index].is_null());
-            let Some((index, _)) = found.filter(is_read) else {
+            let is_read = |&(index, is_exact): &(usize, bool)| {
+                !self.skips(index) && (is_exact || !exact_matches.contains(index))
+            };
+            let Some((index, is_exact)) = found.filter(is_read) else {
                 members.next_value::<IgnoredAny>()?;
                 continue;
             };
+            if is_exact {
+                exact_matches.insert(index);
+            }
             let Field { name, ty } = &self.fields[index];
             let seed = Seed { ty, fit: self.fit };
             row[index] = if ty.is_nested() {
@@ -257,6 +330,33 @@ impl<'de> Visitor<'de> for Fields<'_> {
             };
         }
         Ok(row)
+    }
+}
+
+/// A set of field indexes. It allocates only for indexes of 64 and above.
+#[derive(Default)]
+pub(super) struct FieldSet {
+    low: u64,
+    high: Vec<bool>,
+}
+
+impl FieldSet {
+    pub fn insert(&mut self, index: usize) {
+        match index.checked_sub(64) {
+            None => self.low |= 1 << index,
+            Some(index) => {
+                self.high.resize(self.high.len().max(index + 1), false);
+                self.high[index] = true;
+            }
+        }
+    }
+
+    #[inline(always)]
+    pub fn contains(&self, index: usize) -> bool {
+        match index.checked_sub(64) {
+            None => self.low & (1 << index) != 0,
+            Some(index) => self.high.get(index) == Some(&true),
+        }
     }
 }
 

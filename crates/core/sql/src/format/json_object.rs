@@ -6,7 +6,7 @@
 use serde::de::IgnoredAny;
 
 use super::find_field;
-use super::json::{Fields, Fit, Seed, scalar};
+use super::json::{FieldSet, Fields, Fit, Seed, scalar};
 use crate::types::Type;
 use crate::value::{Row, Value};
 
@@ -84,6 +84,7 @@ impl ObjectReader {
     pub fn read_into(&self, object: &Fields<'_>, text: &str, row: &mut [Value]) -> Option<()> {
         let mut scanner = Scanner { text, position: 0 };
         let mut expected = 0;
+        let mut nulls = FieldSet::default();
         scanner.consume(b'{')?;
         loop {
             scanner.peek()?;
@@ -101,9 +102,12 @@ impl ObjectReader {
                 None => {}
                 Some(index) if self.members[index].is_skipped => expected = index + 1,
                 // A duplicate member name is left to the general JSON reader.
-                Some(index) if !row[index].is_null() => return None,
+                Some(index) if !row[index].is_null() || nulls.contains(index) => return None,
                 Some(index) => {
                     row[index] = token.convert(&object.fields[index].ty, object.fit)?;
+                    if row[index].is_null() {
+                        nulls.insert(index);
+                    }
                     expected = index + 1;
                 }
             }
@@ -247,7 +251,6 @@ mod tests {
     use headwater_testkit::{Random, seeds};
 
     use super::*;
-    use crate::format::json;
     use crate::types::Field;
 
     const NAMES: [&str; 9] = ["a", "A", "b", "a_long_name_1", "A_LONG_NAME_2", "é", "d", "\\u0061", ""];
@@ -297,7 +300,7 @@ mod tests {
                 if let Some(row) = reader.read(&object, &text) {
                     assert_eq!(
                         Ok(row),
-                        json::read(&text, object).map_err(|error| error.to_string()),
+                        object.read(&text).map_err(|error| error.to_string()),
                         "seed {seed}: {text}"
                     );
                     accepted += 1;

@@ -129,7 +129,7 @@ impl RowReader {
                 row.resize_with(self.capacity, Value::default);
             }
             if reader.read_into(&self.fields(), text, row).is_none() {
-                *row = json::read(text, self.fields()).map_err(FormatError::from)?;
+                *row = self.fields().read(text).map_err(FormatError::from)?;
             }
         } else {
             *row = self.read(field, bytes)?;
@@ -153,14 +153,13 @@ impl RowReader {
         let text = std::str::from_utf8(bytes)
             .map_err(|_| ValueError::malformed("It is not JSON, nor any text in UTF-8."))?;
         if self.spec.unwrapped {
-            return json::read(text, Seed { ty: &self.record_type, fit: self.fit })
-                .map(|value| self.row_of(value));
+            return Seed { ty: &self.record_type, fit: self.fit }.read(text).map(|value| self.row_of(value));
         }
         let object = self.fields();
         self.object_reader
             .as_ref()
             .and_then(|it| it.read(&object, text))
-            .map_or_else(|| json::read(text, object), Ok)
+            .map_or_else(|| object.read(text), Ok)
     }
 
     /// Reads a JSON_SR record that may have base64 decimals. A record without a known schema is read as plain JSON.

@@ -3,7 +3,7 @@
 use std::error::Error;
 
 use headwater_schema::{Frame, JsonOptions, RecordCodec, SchemaId};
-use headwater_sql::{Host, RecordReader, Type, Value, ValueErrorKind, cast, read_json};
+use headwater_sql::{Field, Host, RecordReader, Type, Value, ValueErrorKind, cast, read_json};
 use headwater_testkit::{Random, seeds};
 use headwater_topology::{Part, RawRecord};
 
@@ -215,4 +215,39 @@ fn base64_decimals_are_read_with_the_scale_of_their_schema() {
         "CREATE STREAM s (a DECIMAL(9, 5), d DECIMAL(6, 1)) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON_SR');",
     );
     assert_eq!(session.run("SELECT * FROM s;")[1..], ["0.14300 | 1234.0"]);
+}
+
+#[test]
+fn the_last_value_of_a_duplicate_json_key_is_read() {
+    let wide = (0..70).map(|index| format!("c{index} INT")).collect::<Vec<_>>().join(", ") + ", i INT";
+    for (object, expected) in [
+        (r#"{"i":1,"i":2}"#, "2"),
+        (r#"{"I":1,"I":2}"#, "2"),
+        (r#"{"i":1,"i":null}"#, "null"),
+        (r#"{"i":null,"i":2}"#, "2"),
+        (r#"{"i":"x","i":2}"#, "2"),
+        // The key that has the column's case takes precedence.
+        (r#"{"I":1,"i":2}"#, "1"),
+        (r#"{"I":null,"i":2}"#, "null"),
+        (r#"{"i":"x","I":1,"i":2}"#, "1"),
+    ] {
+        for (columns, record, selected) in [
+            ("i INT", "@", "i"),
+            (wide.as_str(), "@", "i"),
+            ("n STRUCT<i INT>", r#"{"n":{"i":7},"n":@}"#, "n->i"),
+            ("a ARRAY<STRUCT<i INT>>", r#"{"a":false,"a":[@]}"#, "a[1]->i"),
+            ("m MAP<STRING, STRUCT<i INT>>", r#"{"m":{"k":{"i":7},"k":@}}"#, "m['k']->i"),
+            ("m MAP<STRING, STRUCT<i INT>>", r#"{"m":{"k":[],"k":@}}"#, "m['k']->i"),
+        ] {
+            let (mut session, record) = (Session::new(), record.replace('@', object));
+            session.run(&format!(
+                "CREATE STREAM s ({columns}) WITH (KAFKA_TOPIC='s', VALUE_FORMAT='JSON', PARTITIONS=1);"
+            ));
+            session.run(&format!("send s - {record}"));
+            assert_eq!(session.run(&format!("SELECT {selected} FROM s;"))[1..], [expected], "{record}");
+        }
+    }
+    let ty = Type::Struct(vec![Field::new("I", Type::Integer)]);
+    let error = read_json(r#"{"i":1,"i":true}"#, &ty).expect_err("the last value is invalid");
+    assert_eq!(error.kind(), ValueErrorKind::Mismatch);
 }
