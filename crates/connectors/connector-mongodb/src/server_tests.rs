@@ -4,7 +4,10 @@ use std::ops::Range;
 
 use headwater_connect_data::{Record, SchemaAndValue};
 use headwater_connector_api::suite::{SinkFixture, SourceFixture, check_sink, check_source};
-use headwater_connector_api::{Context, FileAccess, Properties, SourceConnector, SourceOffsets, SourceTask};
+use headwater_connector_api::{
+    Context, FileAccess, Partition, Properties, PutContext, SinkConnector, SinkRecord, SourceConnector,
+    SourceOffsets, SourceTask,
+};
 use mongodb::bson::{Bson, Document, doc};
 use mongodb::{Client, Database};
 
@@ -175,4 +178,22 @@ async fn a_stream_continues_after_its_collection_was_dropped() {
     items.run(doc! { "drop": "items" }).await;
     items.append(2..3).await;
     assert_eq!(items.id_of(&next_records(&mut *task, &mut offsets).await[0]), Some(2));
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() {
+    let items = Items::new("skipped", &[("mongo.errors.tolerance", "data")]).await;
+    items.run(doc! { "create": "items", "validator": { "n": 1 } }).await;
+    let context = Context::new("test", 0, FileAccess::Unrestricted);
+    let records = [(7, "not JSON"), (8, "{n: 1}"), (9, "{n: 2}")].map(|(offset, value)| SinkRecord {
+        record: Record::new("items", SchemaAndValue::NULL, SchemaAndValue::string(value)),
+        partition: Partition { topic: "consumed".into(), index: 2 },
+        offset,
+    });
+    let mut task = MongoSink.start(&items.properties, context.clone()).await.expect("a task starts");
+    task.put(&records, &mut PutContext::new(false)).await.expect("bad records are skipped");
+    let warnings = context.report().warnings;
+    assert!(warnings[0].starts_with("The record at offset 7 of consumed-2 was skipped"), "{warnings:?}");
+    assert!(warnings[1].starts_with("The record at offset 9 of consumed-2 was skipped"), "{warnings:?}");
 }

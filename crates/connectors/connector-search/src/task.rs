@@ -60,7 +60,7 @@ impl SinkTask for Task {
                 return Ok(put.defer());
             }
             let (actions, end) = self.next_actions(records, put).await?;
-            let unfinished = self.write(&actions, put).await?;
+            let unfinished = self.write(records, &actions, put).await?;
             put.acknowledge(unfinished.unwrap_or(end));
         }
         Ok(Durable::All)
@@ -117,7 +117,7 @@ impl Task {
         let target = self.indexes.target(&mut self.cluster, &self.settings, &self.context, source).await;
         match target.and_then(|target| Action::new(&self.settings, &target, position, source)) {
             Err(error) if error.kind() == ErrorKind::Data => self
-                .skip(self.settings.on_invalid, "invalid_records", position, error.message(), put)
+                .skip(self.settings.on_invalid, "invalid_records", position, source, error.message(), put)
                 .map(|()| None),
             outcome => outcome.map(Some),
         }
@@ -129,13 +129,17 @@ impl Task {
         on_error: OnError,
         counter: &'static str,
         position: usize,
+        SinkRecord { partition, offset, .. }: &SinkRecord,
         why: &str,
         put: &mut PutContext,
     ) -> Result<()> {
         self.context.add_to_gauge(counter, 1);
         match on_error {
             OnError::Ignore => {}
-            OnError::Warn => self.context.warn(format!("A record was skipped: {why}")),
+            OnError::Warn => self.context.warn(format!(
+                "The record at offset {offset} of {}-{} was skipped. {why}",
+                partition.topic, partition.index
+            )),
             OnError::Report => put.report(position, why)?,
         }
         Ok(())
@@ -143,15 +147,20 @@ impl Task {
 
     /// Sends document operations to the search server in bulk requests. If a record and all later ones must be written again, returns
     /// that record's position in the batch.
-    async fn write(&mut self, actions: &[Action], put: &mut PutContext) -> Result<Option<usize>> {
+    async fn write(
+        &mut self,
+        records: &[SinkRecord],
+        actions: &[Action],
+        put: &mut PutContext,
+    ) -> Result<Option<usize>> {
         // A stack of pending bulk requests: the last one is sent next.
         let mut requests = vec![Vec::from_iter(actions)];
         while let Some(mut request) = requests.pop().filter(|request| !request.is_empty()) {
-            match self.send(&request, put).await? {
+            match self.send(records, &request, put).await? {
                 Remainder::Nothing => {}
                 Remainder::NewEpoch(record) => return Ok(Some(record)),
                 Remainder::Refused(error) if request.len() == 1 => {
-                    self.malformed(request[0], error.message(), put)?
+                    self.malformed(records, request[0], error.message(), put)?
                 }
                 Remainder::Refused(_) => requests.extend([request.split_off(request.len() / 2), request]),
                 Remainder::Retry { actions: failed, error, after } => {
@@ -198,6 +207,7 @@ impl Task {
     /// the stored document. Returns whether to retry the write.
     async fn resolve_conflict(
         &mut self,
+        records: &[SinkRecord],
         action: &Action,
         why: &str,
         stored: Option<i64>,
@@ -212,14 +222,33 @@ impl Task {
         let is_unexplained = action.operation == Operation::Create || stored.is_none();
         let on_error =
             if is_unexplained { self.settings.on_unexplained_conflict } else { self.settings.on_conflict };
-        self.skip(on_error, "version_conflicts", action.record, why, put).map(|()| false)
+        self.skip(on_error, "version_conflicts", action.record, &records[action.record], why, put)
+            .map(|()| false)
     }
 
-    fn malformed(&self, action: &Action, why: &str, put: &mut PutContext) -> Result<()> {
-        self.skip(self.settings.on_malformed, "malformed_documents", action.record, why, put)
+    fn malformed(
+        &self,
+        records: &[SinkRecord],
+        action: &Action,
+        why: &str,
+        put: &mut PutContext,
+    ) -> Result<()> {
+        self.skip(
+            self.settings.on_malformed,
+            "malformed_documents",
+            action.record,
+            &records[action.record],
+            why,
+            put,
+        )
     }
 
-    async fn send<'a>(&mut self, actions: &[&'a Action], put: &mut PutContext) -> Result<Remainder<'a>> {
+    async fn send<'a>(
+        &mut self,
+        records: &[SinkRecord],
+        actions: &[&'a Action],
+        put: &mut PutContext,
+    ) -> Result<Remainder<'a>> {
         let body = Vec::from_iter(actions.iter().map(|action| action.lines.as_slice())).concat();
         let retry_all = |error, after| Ok(Remainder::Retry { actions: actions.to_vec(), error, after });
         let response = match self.cluster.bulk(body).await {
@@ -245,11 +274,11 @@ impl Task {
             match outcome(action, item) {
                 Outcome::Done => {}
                 Outcome::Conflict { why, stored_version } => {
-                    if self.resolve_conflict(action, &why, stored_version, put).await? {
+                    if self.resolve_conflict(records, action, &why, stored_version, put).await? {
                         return Ok(Remainder::NewEpoch(repeated.first().unwrap_or(&action).record));
                     }
                 }
-                Outcome::Malformed(why) => self.malformed(action, &why, put)?,
+                Outcome::Malformed(why) => self.malformed(records, action, &why, put)?,
                 Outcome::Failed(error) if error.is_retriable() => {
                     repeated.push(action);
                     documents.extend(document);

@@ -377,3 +377,13 @@ async fn the_index_map_names_the_index_of_a_topic() {
         assert_eq!(ELASTICSEARCH_SINK.validate(&properties, &fixture.context)[0].setting, "topic.index.map");
     }
 }
+
+#[tokio::test]
+async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() {
+    let fixture = Fixture::new().await;
+    let mut task = fixture.task(&[("behavior.on.malformed.documents", "warn")]).await;
+    let records = [fixture.record(1), fixture.bad_record().expect("a malformed document")];
+    assert_eq!(put(&mut task, 7, records).await, Ok(vec![]));
+    let warnings = fixture.context.report().warnings;
+    assert!(warnings[0].starts_with("The record at offset 8 of Items-2 was skipped. "), "{warnings:?}");
+}

@@ -108,11 +108,17 @@ impl Destination for HttpApi {
         source.record.is_tombstone() && matches!(self.settings.on_null, OnNull::Ignore | OnNull::Log)
     }
 
-    fn reject(&self, index: usize, _: &SinkRecord, error: &ConnectError, put: &mut PutContext) -> Result<()> {
+    fn reject(
+        &self,
+        index: usize,
+        source: &SinkRecord,
+        error: &ConnectError,
+        put: &mut PutContext,
+    ) -> Result<()> {
         self.context.add_to_gauge("refused_records", 1);
         match self.settings.on_error {
             OnError::Ignore => {}
-            OnError::Log => self.context.warn(format!("A record was skipped: {error}")),
+            OnError::Log => self.warn_skipped(source, error.message()),
             OnError::Report => put.report(index, error.message())?,
         }
         Ok(())
@@ -120,6 +126,13 @@ impl Destination for HttpApi {
 }
 
 impl HttpApi {
+    fn warn_skipped(&self, SinkRecord { partition, offset, .. }: &SinkRecord, reason: &str) {
+        self.context.warn(format!(
+            "The record at offset {offset} of {}-{} was skipped. {reason}",
+            partition.topic, partition.index
+        ));
+    }
+
     /// Builds one HTTP request from the leading records that can be sent together. Returns `None` if the first record is to be skipped,
     /// and an error if it is invalid.
     fn batch(&self, records: &[SinkRecord]) -> Result<Option<Batch>> {
@@ -148,7 +161,7 @@ impl HttpApi {
         match (source.record.is_tombstone(), self.settings.on_null) {
             (true, OnNull::Ignore) => Ok(None),
             (true, OnNull::Log) => {
-                self.context.warn(format!("Tombstones of {} are skipped.", source.partition.topic));
+                self.warn_skipped(source, "It is a tombstone.");
                 Ok(None)
             }
             (true, OnNull::Fail) => {

@@ -197,3 +197,20 @@ async fn a_listed_status_makes_a_record_bad_after_its_retries() {
     assert_eq!(fixture.put(&properties, &[500, 200, 500, 500], records()).await, Ok(vec![1]));
     assert!(fixture.put(&properties, &[401], records()).await.is_err());
 }
+
+#[tokio::test]
+async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() -> Result<()> {
+    let (fixture, context) = (Fixture::new().await, Context::new("test", 0, FileAccess::Unrestricted));
+    let properties =
+        fixture.settings("/", &[("behavior.on.error", "log"), ("behavior.on.null.values", "log")]);
+    let records = [(7, Value::from("bad")), (8, Value::Null)].map(|(offset, value)| SinkRecord {
+        record: record("k", value),
+        partition: Partition { topic: "consumed".into(), index: 2 },
+        offset,
+    });
+    HttpSink.start(&properties, context.clone()).await?.put(&records, &mut PutContext::new(false)).await?;
+    let warnings = context.report().warnings;
+    assert!(warnings[0].starts_with("The record at offset 7 of consumed-2 was skipped. "), "{warnings:?}");
+    assert_eq!(warnings[1..], ["The record at offset 8 of consumed-2 was skipped. It is a tombstone."]);
+    Ok(())
+}

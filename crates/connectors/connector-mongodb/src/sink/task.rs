@@ -26,6 +26,7 @@ const TARGET_CODES: [i32; 3] = [13, 8000, 12501];
 /// A MongoDB write operation, with the index of its record in the batch passed to the sink task's `put`.
 struct PlannedWrite<'a> {
     index: usize,
+    record: &'a SinkRecord,
     settings: &'a TopicSettings,
     namespace: Namespace,
     write: Write,
@@ -94,13 +95,14 @@ impl SinkTask for Task {
                 Ok((namespace, writes)) => {
                     planned.extend(writes.into_iter().map(|write| PlannedWrite {
                         index,
+                        record,
                         settings,
                         namespace: namespace.clone(),
                         write,
                         prefix: None,
                     }));
                 }
-                Err(error) => self.writer.reject(put, index, error.message())?,
+                Err(error) => self.writer.reject(put, index, record, error.message())?,
             }
         }
         // Group the writes by collection. The sort is stable, because the order within a collection matters.
@@ -136,11 +138,15 @@ pub(super) fn prefixes(indexes: &[usize]) -> Vec<Option<usize>> {
 }
 
 impl Writer {
-    fn reject(&self, put: &mut PutContext, index: usize, reason: &str) -> Result<()> {
+    fn reject(&self, put: &mut PutContext, index: usize, record: &SinkRecord, reason: &str) -> Result<()> {
         if !self.skips_bad_records {
             return put.report(index, reason);
         }
-        self.context.warn(format!("A record was skipped (mongo.errors.tolerance): {reason}"));
+        let SinkRecord { partition, offset, .. } = record;
+        self.context.warn(format!(
+            "The record at offset {offset} of {}-{} was skipped (mongo.errors.tolerance). {reason}",
+            partition.topic, partition.index
+        ));
         self.context.add_to_gauge("skipped_records", 1);
         Ok(())
     }
@@ -170,7 +176,8 @@ impl Writer {
                 Outcome::Rejected(message) => (usize::from(count == 1), (count == 1).then_some(message)),
             };
             if let Some(message) = refusal {
-                self.reject(put, run[done - 1].index, &format!("MongoDB refuses the record: {message}"))?;
+                let PlannedWrite { index, record, .. } = run[done - 1];
+                self.reject(put, index, record, &format!("MongoDB refuses the record: {message}"))?;
             }
             // Halve the bulk write size after a rejection and double it after a success, so that many bad records do not cause the same
             // statements to be resent repeatedly.
