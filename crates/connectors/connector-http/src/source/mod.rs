@@ -61,10 +61,13 @@ impl SourceConnector for HttpSource {
     ) -> Result<Box<dyn SourceTask>> {
         let (settings, endpoint) = configure(properties, &context)?;
         let entity = |name: &String| {
-            let position = match offsets.get(&partition(name)) {
+            let stored = offsets.get(&partition(name));
+            let position = match stored {
                 Some(stored) => position(stored)?,
                 None => Position::at(settings.initial_offset.clone()),
             };
+            let offset = position.loggable_offset(&settings.mode);
+            tracing::info!(entity = name, offset, resumed = stored.is_some(), "polling the API");
             Ok(Entity {
                 name: name.clone(),
                 topic: settings.topic(name).into(),

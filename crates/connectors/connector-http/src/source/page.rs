@@ -25,6 +25,14 @@ impl Position {
         Self { offset, ..Self::default() }
     }
 
+    /// The offset for a log line. A cursor other than a page number is hidden, because it can be a session token or a signed URL.
+    pub(super) fn loggable_offset(&self, mode: &Mode) -> &str {
+        match mode {
+            Mode::Cursor(_) if !self.offset.is_empty() && self.offset.parse::<u32>().is_err() => "[hidden]",
+            _ => &self.offset,
+        }
+    }
+
     pub(super) fn from_fields(fields: &Fields) -> Option<Self> {
         let offset = fields
             .text("offset")

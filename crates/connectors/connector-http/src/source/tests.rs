@@ -5,7 +5,7 @@ use headwater_connector_api::suite::{SourceFixture, check_source};
 use headwater_http_client::test_server::{Reply, Request, TestServer};
 use serde_json::json;
 
-use super::settings::URL;
+use super::settings::{Mode, URL};
 use super::*;
 
 /// A mock API handler that returns items in pages of 30. Items share timestamps in groups of three.
@@ -162,4 +162,17 @@ fn a_record_with_a_key_is_not_repeated_when_another_field_changes() {
     let seen = seen::SeenRecords::of(&[r#"{"id":1,"age":1}"#], Some("/id"));
     let page = [r#"{"id":2,"age":0}"#, r#"{"id":1,"age":2}"#];
     assert_eq!(seen.unseen(&page, Some("/id")), [page[0]]);
+}
+
+#[test]
+fn an_opaque_cursor_is_not_logged() {
+    let (cursor, chaining) = (Mode::Cursor("/next".into()), Mode::Chaining("/id".into()));
+    for (mode, offset, logged) in [
+        (&cursor, "/items?token=secret", "[hidden]"),
+        (&cursor, "12", "12"),
+        (&cursor, "", ""),
+        (&chaining, "order-7", "order-7"),
+    ] {
+        assert_eq!(Position::at(offset.to_owned()).loggable_offset(mode), logged);
+    }
 }
