@@ -100,8 +100,8 @@ impl SnapshotQueue {
         self.last_key.as_deref()
     }
 
-    pub fn push(&mut self, request: SnapshotRequest, context: &Context) {
-        info!(connector = context.connector_name(), table = request.table, "queued an incremental snapshot");
+    pub fn push(&mut self, request: SnapshotRequest) {
+        info!(table = request.table, "queued an incremental snapshot");
         self.requests.push_back(request);
         self.is_modified = true;
     }
@@ -112,11 +112,7 @@ impl SnapshotQueue {
         if last_key.is_none()
             && let Some(request) = self.requests.pop_front()
         {
-            info!(
-                connector = context.connector_name(),
-                table = request.table,
-                "the incremental snapshot has ended"
-            );
+            info!(table = request.table, "the incremental snapshot has ended");
             context.set_progress(None);
         }
         self.last_key = last_key;
@@ -136,9 +132,7 @@ impl SnapshotQueue {
     /// of rows. An invalid signal only causes a warning, because an error would recur at every restart of the task.
     pub fn signal(&mut self, [id, kind, data]: [&str; 3], captured_tables: Vec<String>, context: &Context) {
         let outcome = match kind {
-            "execute-snapshot" => {
-                Signal::parse(data).and_then(|it| self.execute(&it, captured_tables, context))
-            }
+            "execute-snapshot" => Signal::parse(data).and_then(|it| self.execute(&it, captured_tables)),
             "stop-snapshot" => Signal::parse(data).and_then(|it| self.stop(&it, context)),
             "pause-snapshot" | "resume-snapshot" => {
                 self.is_paused = kind == "pause-snapshot";
@@ -190,7 +184,7 @@ impl SnapshotQueue {
         matches!(kind, "snapshot-window-open" | "snapshot-window-close")
     }
 
-    fn execute(&mut self, signal: &Signal, mut tables: Vec<String>, context: &Context) -> Result<()> {
+    fn execute(&mut self, signal: &Signal, mut tables: Vec<String>) -> Result<()> {
         let wanted = patterns(&signal.data_collections)?;
         let conditions = patterns(signal.additional_conditions.iter().map(|it| &it.data_collection))?;
         tables.retain(|table| wanted.matches(table));
@@ -200,10 +194,7 @@ impl SnapshotQueue {
         for table in tables {
             let filter = conditions.position(&table).map(|index| &signal.additional_conditions[index].filter);
             let condition = filter.or(signal.additional_condition.as_ref()).cloned();
-            self.push(
-                SnapshotRequest { table, condition, surrogate_key: signal.surrogate_key.clone() },
-                context,
-            );
+            self.push(SnapshotRequest { table, condition, surrogate_key: signal.surrogate_key.clone() });
         }
         Ok(())
     }

@@ -165,6 +165,7 @@ impl Flow {
                 })
                 .await
                 .inspect(|()| {
+                    // Name the connector, because the migration monitor calls this outside the span of a task.
                     tracing::info!(
                         connector = self.context.connector_name(),
                         cluster = cluster.name(),

@@ -80,12 +80,7 @@ impl Snapshot {
             batch.records = catalog.records(&session, &source);
         }
         let ((sender, chunks), connection_id) = (mpsc::channel(1), connection.0.id());
-        info!(
-            connector = session.context.connector_name(),
-            file = seen.file,
-            position = seen.offset,
-            "starting the snapshot"
-        );
+        info!(file = seen.file, position = seen.offset, "starting the snapshot");
         let reader = Reader {
             session,
             source,
@@ -193,7 +188,7 @@ impl Reader {
         // Disable result conversion, so that text arrives in its column's character set, as it does in the binlog.
         connection.run("SET character_set_results = binary").await?;
         for scan in &scans {
-            info!(connector = self.session.context.connector_name(), table = %scan.table.id, "reading a table for the snapshot");
+            info!(table = %scan.table.id, "reading a table for the snapshot");
             self.lock_unchanged(&mut connection, scan).await?;
             self.read(&mut connection, scan).await?;
         }
@@ -201,7 +196,7 @@ impl Reader {
             self.push(last, SnapshotMarker::Last);
         }
         self.session.context.set_progress(None);
-        info!(connector = self.session.context.connector_name(), "the snapshot is complete");
+        info!("the snapshot is complete");
         self.send(None).await;
         Ok(())
     }

@@ -196,7 +196,7 @@ async fn begin_transaction(
 async fn lock(session: &Session) -> Result<Connection> {
     let Session { settings, server, .. } = session;
     let mut connection = Connection::open(settings).await?;
-    tracing::info!(connector = session.context.connector_name(), "blocking writers for the snapshot");
+    tracing::info!("blocking writers for the snapshot");
     // Set a timeout for acquiring the snapshot's read lock, because even a pending lock request blocks writers.
     let timeout_s = settings.config.lock_timeout.as_secs().max(1);
     connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;

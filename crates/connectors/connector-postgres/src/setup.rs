@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use headwater_change_events::list;
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
-use headwater_connector_api::Context;
 use tracing::info;
 
 use crate::catalog::{Catalog, TableEntry};
@@ -62,7 +61,7 @@ impl<'a> Setup<'a> {
     }
 
     /// Executes the SQL statements that this setup phase needs in the source database, then reloads the tables and the publication.
-    pub async fn apply(&mut self, catalog: &mut Catalog, phase: SetupPhase, context: &Context) -> Result<()> {
+    pub async fn apply(&mut self, catalog: &mut Catalog, phase: SetupPhase) -> Result<()> {
         let statements = self.plan(phase)?.statements;
         if statements.is_empty() {
             return Ok(());
@@ -74,7 +73,7 @@ impl<'a> Setup<'a> {
         let new_tables = self.new_tables.clone();
         *self = Self { new_tables, ..Self::read(catalog, self.settings).await? };
         match outcome {
-            Ok(_) => info!(connector = context.connector_name(), sql, "changed the source database"),
+            Ok(_) => info!(sql, "changed the source database"),
             Err(error) if self.plan(phase)?.statements == statements => {
                 return Err(error.context(format_args!(
                     "Cannot prepare the publication {} with {sql}",

@@ -107,7 +107,7 @@ impl Snapshot {
         let source =
             Source { time_us: now_us(), lsn: Some(lsn), xid: Some(ids.parse(1)?), ..Source::default() };
         let next_table = cursor.table;
-        info!(connector = context.connector_name(), %lsn, tables = tables.len(), completed_tables = next_table, "starting the snapshot");
+        info!(%lsn, tables = tables.len(), completed_tables = next_table, "starting the snapshot");
         Ok(Self {
             catalog,
             settings,
@@ -172,10 +172,10 @@ impl Snapshot {
                 self.convert(&last, SnapshotMarker::Last, true, events, batch)?;
             }
             self.is_complete = true;
-            info!(connector = self.context.connector_name(), rows = self.rows, "the snapshot is complete");
+            info!(rows = self.rows, "the snapshot is complete");
             return self.catalog.connection.query("COMMIT").await.map(drop);
         };
-        info!(connector = self.context.connector_name(), table = %entry.id, "reading a table for the snapshot");
+        info!(table = %entry.id, "reading a table for the snapshot");
         let own_query = self.settings.common.snapshot_queries.get(&entry.id.to_string());
         if own_query.is_none() {
             lock(&mut self.catalog.connection, &entry.id).await?;

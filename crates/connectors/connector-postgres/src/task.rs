@@ -152,7 +152,7 @@ impl Task {
                 let offset = match self.coverage.poll(&mut self.session, stream.is_in_transaction()).await? {
                     Some(outcome) => {
                         self.failure = outcome.failure;
-                        stream.request_snapshots(outcome.snapshots, &self.session);
+                        stream.request_snapshots(outcome.snapshots);
                         Some(stream.offset())
                     }
                     None => stream.poll(&mut self.session, &mut batch).await?,
@@ -238,14 +238,12 @@ async fn first_phase(
         Start::Finished => return Ok(Phase::Finished),
         Start::Stream(position) => position,
         Start::NewSlot { with_snapshot } => {
-            let connector = session.context.connector_name();
             info!(
-                connector,
                 slot = settings.config.slot,
                 "creating the replication slot, which waits for open transactions"
             );
             let lsn = startup::create_slot(&mut connection, settings, with_snapshot).await?;
-            info!(connector, slot = settings.config.slot, %lsn, "created the replication slot");
+            info!(slot = settings.config.slot, %lsn, "created the replication slot");
             if with_snapshot {
                 return snapshot(connection, lsn, None).await;
             }

@@ -133,7 +133,7 @@ impl Tables {
     ) -> Result<Table> {
         let outcome = connection.run(sql).await;
         if outcome.is_ok() {
-            info!(connector = self.context.connector_name(), sql, "changed the target database");
+            info!(sql, "changed the target database");
         }
         match (connection.table(name).await?.filter(is_done), outcome) {
             (Some(table), _) => {

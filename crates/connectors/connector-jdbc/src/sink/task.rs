@@ -100,7 +100,7 @@ impl Task {
             }
         };
         if std::mem::replace(&mut target.batch, *batch) != *batch {
-            target.refresh(connection, settings, context).await?;
+            target.refresh(connection, settings).await?;
         }
         let topic = &*source.partition.topic;
         if matches!(event, Event::Truncate) && partition_counts.get(topic).is_some_and(|count| *count > 1) {
@@ -126,7 +126,7 @@ impl Task {
         let fields = fields(record, row, settings)?;
         let table = tables.provide(connection, &target.table, &fields, settings).await?;
         if table.columns.iter().any(|column| !target.definition.columns.contains_key(&column.name)) {
-            target.refresh(connection, settings, context).await?;
+            target.refresh(connection, settings).await?;
         }
         let mapping = Mapping::new(record, row, fields, &table, &target.definition, settings)?;
         mapping.warn(settings, context);
@@ -165,15 +165,10 @@ impl Task {
 
 impl Target {
     /// Rereads the table definition. If it has changed, reconnects, because prepared statements keep their old parameter types.
-    async fn refresh(
-        &mut self,
-        connection: &mut Connection,
-        settings: &Settings,
-        context: &Context,
-    ) -> Result<()> {
+    async fn refresh(&mut self, connection: &mut Connection, settings: &Settings) -> Result<()> {
         let definition = Definition::read(connection, &self.table).await?;
         if definition != self.definition && !self.definition.columns.is_empty() {
-            info!(connector = context.connector_name(), table = %self.table, "the target table's definition has changed");
+            info!(table = %self.table, "the target table's definition has changed");
             self.mappings.clear();
             *connection = Connection::open(&settings.database).await?;
         }

@@ -136,14 +136,7 @@ pub(super) async fn prepare_target(
             (Some(_), _) => {
                 let partitions = topic.partition_count;
                 let added = admins.target.create_partitions(&remote, partitions).await;
-                added.inspect(|()| {
-                    info!(
-                        connector = flow.context.connector_name(),
-                        topic = remote,
-                        partitions,
-                        "added partitions in the target"
-                    )
-                })
+                added.inspect(|()| info!(topic = remote, partitions, "added partitions in the target"))
             }
             (None, Some(settings)) => {
                 let configs = rules.of_new_topic(settings);
@@ -186,12 +179,7 @@ async fn create(
         outcome = admin.create_topic(topic.clone()).await;
     }
     if outcome.is_ok() {
-        info!(
-            connector = flow.context.connector_name(),
-            topic = topic.name,
-            partitions = topic.partitions,
-            "created a topic in the target"
-        );
+        info!(topic = topic.name, partitions = topic.partitions, "created a topic in the target");
     }
     outcome.or_else(|error| if error.is(ErrorCode::TopicAlreadyExists) { Ok(()) } else { Err(error) })
 }

@@ -51,12 +51,7 @@ impl Stream {
         let settings = &session.settings;
         let heartbeats = Some(settings.config.heartbeat.interval).filter(|period| !period.is_zero());
         let position = &offset.position;
-        tracing::info!(
-            connector = session.context.connector_name(),
-            file = position.file,
-            position = position.offset,
-            "streaming changes"
-        );
+        tracing::info!(file = position.file, position = position.offset, "streaming changes");
         let mut inspections = Timer::new(INSPECTIONS);
         // Skip the timer's first tick, because the server was inspected when the task started.
         inspections.fires();

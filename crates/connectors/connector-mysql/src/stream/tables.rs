@@ -101,7 +101,7 @@ impl Tables {
                     session.server.is_mariadb,
                 );
                 if logged != *definition {
-                    tracing::info!(connector = session.context.connector_name(), table = %id, "corrected a definition from the binary log's metadata");
+                    tracing::info!(table = %id, "corrected a definition from the binary log's metadata");
                 }
                 let definition = Arc::new(logged);
                 schemas.set(&id, Some(definition.clone()));

@@ -58,7 +58,7 @@ impl Monitor {
     pub async fn prepare(&mut self, session: &mut Session) -> Result<()> {
         let Session { settings, catalog, context, .. } = session;
         let mut setup = Setup::read(catalog, settings).await?;
-        setup.apply(catalog, SetupPhase::Start, context).await?;
+        setup.apply(catalog, SetupPhase::Start).await?;
         if self.history.is_empty() {
             self.history.observe(&setup);
             self.partitions.observe(&setup, catalog).await?;
@@ -87,7 +87,7 @@ impl Monitor {
             gaps
         };
         let mut gaps = observe(&mut setup);
-        let applied = setup.apply(&mut session.catalog, phase, &session.context).await;
+        let applied = setup.apply(&mut session.catalog, phase).await;
         gaps.extend(observe(&mut setup));
         let result = applied.and_then(|()| Self::report(&setup, &session.context));
         let partitions_before = self.partitions.clone();

@@ -52,7 +52,7 @@ impl Stream {
         options.extend(extra.map(|(name, value)| (name.trim(), value.trim().to_owned())));
         let replication =
             Replication::start(connection, &settings.config.slot, position.end(), &options).await?;
-        tracing::info!(connector = session.context.connector_name(), slot = settings.config.slot, lsn = %position.end(), "streaming changes");
+        tracing::info!(slot = settings.config.slot, lsn = %position.end(), "streaming changes");
         Ok(Self {
             replication,
             changes: Changes::new(settings, position, incremental),
@@ -126,9 +126,9 @@ impl Stream {
         self.changes.incremental.queue.add_to_offset(self.changes.position.to_fields(now_us()))
     }
 
-    pub fn request_snapshots(&mut self, requests: Vec<SnapshotRequest>, session: &Session) {
+    pub fn request_snapshots(&mut self, requests: Vec<SnapshotRequest>) {
         for request in requests {
-            self.changes.incremental.queue.push(request, &session.context);
+            self.changes.incremental.queue.push(request);
         }
     }
 
