@@ -5,6 +5,7 @@ use super::Row;
 pub(super) const ROWS: &[Row] = &[
     Row { folder: "crates/types/java", ours: &[], others: &[] },
     Row { folder: "crates/types/java-regex", ours: &[], others: &["fancy-regex", "regex", "regex-syntax"] },
+    Row { folder: "crates/types/csv", ours: &[], others: &[] },
     Row { folder: "crates/types/base", ours: &["java"], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
     Row {
@@ -80,8 +81,8 @@ pub(super) const ROWS: &[Row] = &[
     // Files come as CSV or JSON, in UTF-8 or UTF-16.
     Row {
         folder: "crates/core/import",
-        ours: &["schema"],
-        others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json", "sha2", "thiserror"],
+        ours: &["csv", "schema"],
+        others: &["base64", "encoding_rs", "serde", "serde_json", "sha2", "thiserror"],
     },
     // The records of `_schemas` are JSON.
     Row {
@@ -98,7 +99,7 @@ pub(super) const ROWS: &[Row] = &[
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
         folder: "crates/core/sql",
-        ours: &["java", "java-regex", "schema", "topology"],
+        ours: &["java", "java-regex", "csv", "schema", "topology"],
         others: &[
             "base64",
             "bigdecimal",

@@ -161,7 +161,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-files",
-        ours: &["connect-data", "connector-api", "import"],
+        ours: &["connect-data", "connector-api", "csv"],
         others: &["encoding_rs", "regex", "tokio", "tracing"],
     },
     Row {
@@ -387,7 +387,7 @@ pub(super) const ROWS: &[Row] = &[
     // out terminal columns and depends only on Unicode tables.
     Row {
         folder: "crates/apps/tools",
-        ours: &["java", "base", "protocol", "records", "log", "login", "group", "runtime", "client"],
+        ours: &["java", "csv", "base", "protocol", "records", "log", "login", "group", "runtime", "client"],
         others: &["base64", "jiff", "comfy-table", "tracing"],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.

@@ -1,9 +1,15 @@
 //! Splits CSV lines into rows of cells. A quoted cell may span lines.
 
-use crate::{Error, ErrorKind, MAX_ITEM_BYTES, RowParser, RowState, declared_delimiter, detect_delimiter};
+use headwater_csv::{
+    DELIMITERS, Dialect, RowParser, RowState, SPREADSHEET_DELIMITERS, declared_delimiter,
+    most_frequent_delimiter,
+};
+
+use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
 pub(crate) struct Rows {
-    pub delimiter: u8,
+    pub delimiter: char,
+    candidates: &'static [char],
     parser: RowParser,
     /// The line on which the unfinished row starts.
     first_line: Option<u64>,
@@ -13,14 +19,21 @@ pub(crate) struct Rows {
     header: Option<String>,
 }
 
-/// Whether the text looks like CSV: its first rows have the same number of cells. `|` is not accepted as the delimiter, because log files
-/// often have it in every line.
-pub(crate) fn is_table(text: &str) -> bool {
+/// If a file looks like CSV, returns the characters among which its delimiter is to be detected. A file that `|` delimits does not count,
+/// because log files often have that character in every line.
+pub(crate) fn table_delimiters(text: &str) -> Option<&'static [char]> {
+    match consistent_delimiter(text, DELIMITERS) {
+        Some('|') => None,
+        Some(_) => Some(DELIMITERS),
+        // The header may have more `|` in its column names than it has delimiters.
+        None => consistent_delimiter(text, SPREADSHEET_DELIMITERS).map(|_| SPREADSHEET_DELIMITERS),
+    }
+}
+
+/// The delimiter of the header row, if it splits the first rows into the same number of cells.
+fn consistent_delimiter(text: &str, candidates: &'static [char]) -> Option<char> {
     let mut lines = text.split_inclusive(['\r', '\n']).skip_while(|line| line.trim().is_empty()).peekable();
-    let Some(mut rows) = lines.peek().map(|first| Rows::new(first)).filter(|rows| rows.delimiter != b'|')
-    else {
-        return false;
-    };
+    let mut rows = Rows::new(lines.peek()?, candidates);
     // Close an open quote at the end, so that such a file is refused as invalid CSV instead of being imported as text lines.
     let widths: Vec<_> = lines
         .chain(["\""])
@@ -29,20 +42,22 @@ pub(crate) fn is_table(text: &str) -> bool {
         .take(3)
         .map(|(_, cells)| cells.len())
         .collect();
-    widths.len() > 1 && widths[0] > 1 && widths.iter().all(|width| *width == widths[0])
+    (widths.len() > 1 && widths[0] > 1 && widths.iter().all(|width| *width == widths[0]))
+        .then_some(rows.delimiter)
 }
 
 impl Rows {
     /// Creates a CSV reader with the delimiter detected in `first_line`. That line must still be pushed like any other.
-    pub fn new(first_line: &str) -> Self {
+    pub fn new(first_line: &str, candidates: &'static [char]) -> Self {
         let declared = declared_delimiter(first_line);
-        let delimiter = declared.unwrap_or_else(|| detect_delimiter(first_line));
+        let delimiter = declared.unwrap_or_else(|| most_frequent_delimiter(first_line, candidates));
         // If the header row has a space after each delimiter, strip the spaces after delimiters in all rows.
-        let mut later_names = first_line.split(char::from(delimiter)).skip(1).peekable();
+        let mut later_names = first_line.split(delimiter).skip(1).peekable();
         let skips_spaces = later_names.peek().is_some() && later_names.all(|name| name.starts_with(' '));
-        let parser = RowParser::new(delimiter, MAX_ITEM_BYTES).skip_spaces(skips_spaces);
+        let parser = RowParser::new(Dialect { delimiter, skips_spaces }, MAX_ITEM_BYTES);
         Self {
             delimiter,
+            candidates,
             parser,
             first_line: None,
             skips_line: declared.is_some(),
@@ -61,7 +76,7 @@ impl Rows {
             (_, Some(_)) => self.header = Some(header),
             // A column name has a line break, so the first line may have had no delimiter. Detect it again in the whole header row.
             (Some(first_line), None) => {
-                *self = Self { header: None, ..Self::new(&header) };
+                *self = Self { header: None, ..Self::new(&header, self.candidates) };
                 return self.parse(first_line, &header);
             }
             (None, None) => {}
@@ -105,12 +120,24 @@ fn missing_line_break(line: &str) -> &'static str {
 mod tests {
     use super::*;
 
+    fn is_table(text: &str) -> bool {
+        table_delimiters(text).is_some()
+    }
+
+    #[test]
+    fn vertical_bars_in_column_names_are_not_the_delimiter() {
+        let mut importer = crate::Importer::of_file(crate::Options::default(), b"id,a|b|c\n1,x\n");
+        let value = importer.next_record().expect("the file is valid").and_then(|record| record.value);
+        assert_eq!(value.as_deref(), Some(&br#"{"id":"1","a|b|c":"x"}"#[..]));
+        assert!(!is_table("12:00:00,1|INFO|up\n12:00:01,2|INFO|down\n"));
+    }
+
     #[test]
     fn column_names_may_have_line_breaks_with_any_delimiter() {
         for delimiter in [",", ";", "\t"] {
             let text = "\"first\nname\";\"net\nprice\";id\na;1;2\n".replace(';', delimiter);
             assert!(is_table(&text), "{text}");
-            let mut rows = Rows::new("\"first\n");
+            let mut rows = Rows::new("\"first\n", DELIMITERS);
             let lines = (1..).zip(text.split_inclusive('\n'));
             let found = lines.flat_map(|(number, line)| rows.push(number, line).expect("the row is short"));
             let found = Vec::from_iter(found.map(|(number, cells)| format!("{number}: {}", cells.join("/"))));

@@ -14,7 +14,7 @@ use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Warning, csv, 
 /// larger than the input.
 enum Item {
     Text(String),
-    Row { cells: Vec<String>, delimiter: u8 },
+    Row { cells: Vec<String>, delimiter: char },
     Sorted(Box<Record>),
 }
 
@@ -25,6 +25,8 @@ pub struct Importer {
     is_array: bool,
     lines: Lines,
     values: json::Values,
+    /// The characters among which the CSV delimiter is detected.
+    delimiters: &'static [char],
     rows: Option<csv::Rows>,
     table: Option<Table>,
     export: Export,
@@ -43,6 +45,7 @@ impl Importer {
             is_array: false,
             lines: Lines::new(),
             values: json::Values::default(),
+            delimiters: headwater_csv::DELIMITERS,
             rows: None,
             table: None,
             export: Export::default(),
@@ -61,13 +64,13 @@ impl Importer {
         let mut first_values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>().take(2);
         let begins_with_object = text.strip_prefix('[').unwrap_or(text).trim_start().starts_with('{');
         let is_json = begins_with_object || text.starts_with('[') && first_values.all(|value| value.is_ok());
+        let table_delimiters = if is_json { None } else { csv::table_delimiters(importer.lines.rest()) };
+        importer.delimiters = table_delimiters.unwrap_or(importer.delimiters);
         importer.options.format = match importer.options.format {
             None if is_export(text) => Some(Format::Export),
             None if is_json => Some(Format::Json),
             None if importer.options.value_schema.is_some() => None,
-            None if csv::is_table(importer.lines.rest()) || importer.options.key.is_some() => {
-                Some(Format::Csv)
-            }
+            None if table_delimiters.is_some() || importer.options.key.is_some() => Some(Format::Csv),
             chosen => chosen.or(Some(Format::Lines)),
         };
         importer
@@ -137,7 +140,7 @@ impl Importer {
                 }
             }
             Some(Format::Csv) if !is_blank || self.rows.is_some() => {
-                let rows = self.rows.get_or_insert_with(|| csv::Rows::new(line));
+                let rows = self.rows.get_or_insert_with(|| csv::Rows::new(line, self.delimiters));
                 let completed = rows.push(number, line)?;
                 let delimiter = rows.delimiter;
                 self.items.extend(

@@ -15,7 +15,6 @@ mod importer;
 mod json;
 mod options;
 mod retention;
-mod row_parser;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -29,7 +28,6 @@ pub use importer::Importer;
 pub use json::members;
 pub use options::{Format, KeySource, Options, RegisteredSchema};
 pub use retention::retention_warning;
-pub use row_parser::{RowParser, RowState, declared_delimiter, detect_delimiter};
 
 /// The longest line, CSV row or JSON value. An array counts as one value.
 const MAX_ITEM_BYTES: usize = 64 << 20;

@@ -27,7 +27,7 @@ impl Table {
     pub fn new(
         line: u64,
         header: &[String],
-        delimiter: u8,
+        delimiter: char,
         options: &Options,
         warnings: &mut Warnings,
     ) -> Result<Self, ErrorKind> {
@@ -48,8 +48,8 @@ impl Table {
         // Infer the decimal separator from the delimiter: spreadsheets use semicolons in locales with a decimal comma, whereas tabs occur
         // in every locale.
         let by_delimiter =
-            if delimiter == b',' { DecimalSeparator::AssumedPoint } else { DecimalSeparator::Unknown };
-        let may_assume_point = options.decimal_separator.is_none() && !matches!(delimiter, b',' | b';');
+            if delimiter == ',' { DecimalSeparator::AssumedPoint } else { DecimalSeparator::Unknown };
+        let may_assume_point = options.decimal_separator.is_none() && !matches!(delimiter, ',' | ';');
         let separator = options.decimal_separator.unwrap_or(by_delimiter);
         let mut table = Self { names, skipped, key_column, encoder: None, may_assume_point, separator };
         let Some(schema) = &options.value_schema else { return table.check_unique().map(|()| table) };

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_base::{PartitionIndex, TopicPartition};
+use headwater_csv::{Dialect, SPREADSHEET_DELIMITERS, declared_delimiter, first_used_delimiter, split_row};
 
 use crate::console::Thrown;
 
@@ -15,53 +16,32 @@ const INVALID_FORMAT: &str = "com.fasterxml.jackson.databind.exc.InvalidFormatEx
 /// The cells of a line, each with its 1-based start column.
 type Cells = Vec<(String, usize)>;
 
-/// Splits a line into cells. Inside quotes, separators are literal and `""` is one quote. Trailing empty cells are dropped, because
-/// spreadsheets pad every row to the widest one.
-fn cells(line: &str, separator: char) -> Cells {
-    let mut cells: Cells = Vec::new();
-    let mut letters = line.chars().enumerate().peekable();
-    loop {
-        while letters.next_if(|(_, letter)| *letter == ' ').is_some() {}
-        let column = letters.peek().map_or(line.chars().count(), |(at, _)| *at) + 1;
-        let mut cell = String::new();
-        let quoted = letters.next_if(|(_, letter)| *letter == '"').is_some();
-        let mut open = quoted;
-        let mut more = false;
-        while let Some((_, letter)) = letters.next() {
-            match letter {
-                '"' if open && letters.next_if(|(_, next)| *next == '"').is_some() => cell.push('"'),
-                '"' if open => open = false,
-                it if it == separator && !open => {
-                    more = true;
-                    break;
-                }
-                // Ignore spaces after the closing quote.
-                ' ' if quoted && !open => {}
-                _ => cell.push(letter),
-            }
-        }
-        cells.push((if quoted { cell } else { cell.trim().to_owned() }, column));
-        if !more {
-            while cells.pop_if(|(cell, _)| cell.is_empty()).is_some() {}
-            return cells;
-        }
+/// Splits a line into cells without surrounding spaces. Trailing empty cells are dropped, because spreadsheets pad every row to the
+/// widest one.
+fn cells(line: &str, delimiter: char) -> Cells {
+    let row = line.trim_start_matches(' ');
+    let mut column = line.len() - row.len() + 1;
+    let mut previous_offset = 0;
+    let mut cells = Cells::new();
+    for (offset, cell) in split_row(row, Dialect { delimiter, skips_spaces: true }) {
+        column += row[previous_offset..offset].chars().count();
+        previous_offset = offset;
+        let text = match cell.quoted {
+            Some(quoted) => quoted.into_owned() + &cell.unquoted.replace(' ', ""),
+            None => cell.unquoted.trim().to_owned(),
+        };
+        cells.push((text, column));
     }
-}
-
-/// Detects a CSV file's separator: a comma if there is one outside quotes, otherwise a semicolon or, failing that, a tab. Spreadsheets
-/// write semicolons in locales with a decimal comma, and tabs in text exports.
-fn separator(text: &str) -> char {
-    let bare: String = text.split('"').step_by(2).collect();
-    [',', ';', '\t'].into_iter().find(|it| bare.contains(*it)).unwrap_or(',')
+    while cells.pop_if(|(cell, _)| cell.is_empty()).is_some() {}
+    cells
 }
 
 /// Splits an offset reset CSV file into the cells of each line, with line numbers from 1, skipping blank lines and a header. The first
 /// line may set the separator as in spreadsheets: `sep=;`.
 pub(crate) fn lines(text: &str) -> Vec<(usize, Cells)> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
-    let named = text.split('\n').next().and_then(|first| first.strip_prefix("sep="));
-    let named = named.and_then(|it| it.chars().next().filter(|letter| letter.len_utf8() == it.len()));
-    let separator = named.unwrap_or_else(|| separator(&text));
+    let named = text.lines().next().and_then(declared_delimiter);
+    let separator = named.unwrap_or_else(|| first_used_delimiter(&text, SPREADSHEET_DELIMITERS));
     let lines = (1..).zip(text.split('\n').map(|line| cells(line, separator)));
     let mut lines =
         lines.skip(usize::from(named.is_some())).filter(|(_, cells)| !cells.is_empty()).peekable();

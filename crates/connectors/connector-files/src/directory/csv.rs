@@ -4,7 +4,7 @@
 use std::io;
 
 use headwater_connect_data::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
-use headwater_import::{RowParser, RowState};
+use headwater_csv::{Dialect, RowParser, RowState};
 
 use super::row_error::RowError;
 use super::text::TextFile;
@@ -17,8 +17,8 @@ const MAX_COLUMNS: usize = 16_384;
 pub(super) struct Rows(RowParser);
 
 impl Rows {
-    pub fn new(separator: u8) -> Self {
-        Self(RowParser::new(separator, MAX_LINE_BYTES))
+    pub fn new(separator: char) -> Self {
+        Self(RowParser::new(Dialect::new(separator), MAX_LINE_BYTES))
     }
 
     /// Reads the cells of the next CSV row. Returns `None` at the end of the file, or if the row may still be only partly written.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use headwater_connect_data::{ErrorKind, Record, Schema, SchemaAndValue, SchemaType, Value, json};
 use headwater_connector_api::{ConnectError, Context, Result, first_inexact_number};
-use headwater_import::{declared_delimiter, detect_delimiter};
+use headwater_csv::{DELIMITERS, declared_delimiter, most_frequent_delimiter};
 
 use super::csv::{Header, Rows};
 use super::cursor::{Cursor, Place};
@@ -118,7 +118,7 @@ impl Reader<'_> {
     /// Determines the file's format by reading up to the first data row. `None` if the file ends before that.
     fn format(&self, text: &mut TextFile<'_>, shared_schema: &mut Option<Schema>) -> Result<Option<Format>> {
         let failed = |error| self.read_error(error);
-        let mut separator = self.settings.separator.map(|separator| separator.0);
+        let mut separator = self.settings.separator.map(|separator| char::from(separator.0));
         loop {
             let before = (text.position(), text.line_number);
             let Some(line) = text.next().map_err(failed)? else { return Ok(None) };
@@ -135,7 +135,7 @@ impl Reader<'_> {
                 FileFormat::Auto => is_json(self.name, line),
                 format => format == FileFormat::JsonLines,
             };
-            let guess = detect_delimiter(line);
+            let guess = most_frequent_delimiter(line, DELIMITERS);
             text.seek(before.0, before.1).map_err(failed)?;
             if is_json {
                 return Ok(Some(Format::JsonLines));
@@ -165,7 +165,7 @@ impl Reader<'_> {
 }
 
 /// Detects the delimiter in all lines of the header row, and returns to the start of that row. `guess` is from its first line.
-fn header_delimiter(text: &mut TextFile<'_>, guess: u8) -> io::Result<u8> {
+fn header_delimiter(text: &mut TextFile<'_>, guess: char) -> io::Result<char> {
     let start = place(text);
     Rows::new(guess).next(text)?;
     let last_line = text.line_number;
@@ -175,7 +175,7 @@ fn header_delimiter(text: &mut TextFile<'_>, guess: u8) -> io::Result<u8> {
         header += text.next()?.unwrap_or_default();
     }
     text.seek(start.position, start.lines)?;
-    Ok(detect_delimiter(&header))
+    Ok(most_frequent_delimiter(&header, DELIMITERS))
 }
 
 fn place(text: &TextFile<'_>) -> Place {

@@ -6,6 +6,7 @@ use std::borrow::Cow;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use headwater_csv::{CellParts, Dialect, split_row};
 
 use super::{from_number, in_field};
 use crate::cast;
@@ -20,11 +21,10 @@ pub(crate) fn read(
     row: &mut Row,
 ) -> Result<(), ValueError> {
     let line = String::from_utf8_lossy(bytes);
-    let mut rest = Some(line.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']));
+    let line = line.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
     let mut count = 0;
-    while let Some(text) = rest {
-        let field;
-        (field, rest) = split_field(text, delimiter)?;
+    for (_, cell) in split_row(line, Dialect::new(delimiter)) {
+        let field = field_text(cell)?;
         if let Some(column) = columns.get(count) {
             row.push(parse(&field, &column.ty).map_err(in_field(&column.name))?);
         }
@@ -39,28 +39,13 @@ pub(crate) fn read(
     Ok(())
 }
 
-/// Splits off the first field of a delimited record. Returns it with the remaining text, which is `None` after the last field.
-fn split_field(text: &str, delimiter: char) -> Result<(Cow<'_, str>, Option<&str>), ValueError> {
-    let Some(quoted) = text.strip_prefix('"') else {
-        return Ok(text
-            .split_once(delimiter)
-            .map_or((text.into(), None), |(field, rest)| (field.into(), Some(rest))));
-    };
-    let mut end = 0;
-    loop {
-        end += quoted[end..].find('"').ok_or_else(|| ValueError::malformed("A quote is not closed."))?;
-        if !quoted[end + 1..].starts_with('"') {
-            break;
-        }
-        end += 2;
+fn field_text(cell: CellParts<'_>) -> Result<Cow<'_, str>, ValueError> {
+    match cell.quoted {
+        None => Ok(cell.unquoted.into()),
+        Some(_) if cell.has_unclosed_quote => Err(ValueError::malformed("A quote is not closed.")),
+        Some(text) if cell.unquoted.bytes().all(|byte| byte == b' ') => Ok(text),
+        Some(_) => Err(ValueError::malformed("A closing quote is followed by text.")),
     }
-    let after = quoted[end + 1..].trim_start_matches(|it: char| it == ' ' && it != delimiter);
-    let rest = (!after.is_empty()).then(|| {
-        after
-            .strip_prefix(delimiter)
-            .ok_or_else(|| ValueError::malformed("A closing quote is followed by text."))
-    });
-    Ok((quoted[..end].replace("\"\"", "\"").into(), rest.transpose()?))
 }
 
 fn parse(text: &str, ty: &Type) -> Outcome {

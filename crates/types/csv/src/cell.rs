@@ -1,0 +1,105 @@
+//! The quoting rules of one CSV cell.
+
+use std::borrow::Cow;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Dialect {
+    pub delimiter: char,
+    /// Whether spaces after a delimiter are removed, so that a quote after them opens a quoted cell.
+    pub skips_spaces: bool,
+}
+
+impl Dialect {
+    pub fn new(delimiter: char) -> Self {
+        Self { delimiter, skips_spaces: false }
+    }
+
+    pub(crate) fn skip_spaces(self, text: &str) -> &str {
+        if self.skips_spaces { text.trim_start_matches(' ') } else { text }
+    }
+}
+
+/// The quoted and the unquoted part of a cell. A well-formed cell has only one of them; the caller decides about other cells.
+#[derive(Debug)]
+pub struct CellParts<'a> {
+    /// The text inside the quotes, with `""` read as one quote. `None` unless the cell starts with a quote.
+    pub quoted: Option<Cow<'a, str>>,
+    /// Whether the input ends before the closing quote.
+    pub has_unclosed_quote: bool,
+    /// The text after the closing quote, or the whole cell if it is not quoted.
+    pub unquoted: &'a str,
+}
+
+/// The position within a cell at which a piece of input starts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Position {
+    Start,
+    Quoted,
+    Unquoted,
+}
+
+/// Splits one row into its cells, each with its byte offset in `row`. Line breaks are ordinary characters.
+pub fn split_row(row: &str, dialect: Dialect) -> impl Iterator<Item = (usize, CellParts<'_>)> {
+    let mut rest = Some(row);
+    std::iter::from_fn(move || {
+        let text = rest?;
+        let (cell, after) = read_cell(text, Position::Start, |character| character == dialect.delimiter);
+        rest = after.strip_prefix(dialect.delimiter).map(|next| dialect.skip_spaces(next));
+        Some((row.len() - text.len(), cell))
+    })
+}
+
+/// Reads a cell up to the first unquoted character for which `ends_cell` is true. The returned rest of `text` starts with that character.
+pub(crate) fn read_cell(
+    text: &str,
+    position: Position,
+    ends_cell: impl Fn(char) -> bool,
+) -> (CellParts<'_>, &str) {
+    let inside_quotes = match position {
+        Position::Start => text.strip_prefix('"'),
+        Position::Quoted => Some(text),
+        Position::Unquoted => None,
+    };
+    let (quoted, after_quotes) = match inside_quotes.map(read_quoted) {
+        Some((quoted, after)) => (Some(quoted), after),
+        None => (None, Some(text)),
+    };
+    let rest = after_quotes.unwrap_or_default();
+    let (unquoted, rest) = rest.split_at(rest.find(ends_cell).unwrap_or(rest.len()));
+    (CellParts { quoted, has_unclosed_quote: after_quotes.is_none(), unquoted }, rest)
+}
+
+/// Returns the unescaped text before the closing quote, and the text after that quote if there is one.
+fn read_quoted(mut text: &str) -> (Cow<'_, str>, Option<&str>) {
+    let mut content = Cow::Borrowed("");
+    while let Some((before, after)) = text.split_once('"') {
+        content += before;
+        let Some(rest) = after.strip_prefix('"') else { return (content, Some(after)) };
+        content += "\"";
+        text = rest;
+    }
+    (content + text, None)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_row_is_split_into_the_parts_of_its_cells() {
+        let row = "a\n\"b§ \"c§\"\"\"d§§\"e§";
+        let cells = Vec::from_iter(split_row(row, Dialect { delimiter: '§', skips_spaces: true }));
+        let parts = cells
+            .iter()
+            .map(|(offset, cell)| (*offset, cell.quoted.as_deref(), cell.unquoted, cell.has_unclosed_quote));
+        assert_eq!(
+            Vec::from_iter(parts),
+            [
+                (0, None, "a\n\"b", false),
+                (7, Some("c§\""), "d", false),
+                (17, None, "", false),
+                (19, Some("e§"), "", true)
+            ]
+        );
+    }
+}
