@@ -6,6 +6,7 @@
 
 mod copies;
 mod dead;
+mod errors;
 mod failures;
 mod planted;
 mod portability;
@@ -145,6 +146,7 @@ fn check(root: &Path, sources: &[Source]) -> Result<Vec<Finding>, String> {
         rules::check(source, &mut findings);
         portability::check(source, &mut findings);
         copies::check(source, &mut findings);
+        errors::check(source, &mut findings);
         sizes::check(source, &mut findings);
         planted::check(source, &mut findings);
     }
