@@ -160,7 +160,7 @@ struct Rule {
 
 enum Partitions {
     /// The listed partitions, or all if the list is empty.
-    These(Vec<i32>),
+    Listed(Vec<i32>),
     One(i32),
     /// Selects the partitions from the first index (inclusive) to the second (exclusive).
     Range(i32, i32),
@@ -170,7 +170,7 @@ impl Rule {
     fn allows(&self, topic: &str, partition: i32) -> bool {
         self.topics.allows(topic, false)
             && match &self.partitions {
-                Partitions::These(list) => list.is_empty() || list.contains(&partition),
+                Partitions::Listed(list) => list.is_empty() || list.contains(&partition),
                 Partitions::One(one) => *one == partition,
                 Partitions::Range(from, end) => (*from..*end).contains(&partition),
             }
@@ -199,7 +199,7 @@ fn rules(options: &OptionSet<'_>) -> Result<Vec<Rule>, Stop> {
             })?);
         }
     }
-    Ok(vec![Rule { topics, partitions: Partitions::These(list) }])
+    Ok(vec![Rule { topics, partitions: Partitions::Listed(list) }])
 }
 
 /// Parses a topic-partition filter: `topic`, `topic:3`, `topic:1-4`, `topic:2-` or `topic:-4`. An empty topic matches every topic.

@@ -97,7 +97,7 @@ impl Controller {
             // This heartbeat shows that the broker is alive, so remove fenced brokers from the ISRs that it is in. They had stayed only
             // because no other ISR member was known to be alive.
             let places = self.in_sync_with_inactive(broker.id);
-            self.leader_and_isr_updates(&places, AvailabilityChange::Comes(broker.id), &mut records);
+            self.leader_and_isr_updates(&places, AvailabilityChange::Unfenced(broker.id), &mut records);
         }
         self.directories_offline(broker, &request.offline_log_dirs, &mut records);
         self.directories_cordoned(broker, request.cordoned_log_dirs.as_deref(), &mut records);
@@ -170,13 +170,13 @@ impl Controller {
                 let mut places = [self.led_by(NodeId::NONE), self.in_sync_with_inactive(broker.id)].concat();
                 places.sort_unstable();
                 places.dedup();
-                self.leader_and_isr_updates(&places, AvailabilityChange::Comes(broker.id), records);
+                self.leader_and_isr_updates(&places, AvailabilityChange::Unfenced(broker.id), records);
             }
             ControlState::ControlledShutdown => {
                 if !broker.in_controlled_shutdown {
                     records.push(change(broker, |record| record.in_controlled_shutdown = 1));
                 }
-                let movement = AvailabilityChange::Goes(broker.id);
+                let movement = AvailabilityChange::Inactive(broker.id);
                 self.leader_and_isr_updates(&self.in_sync_on(broker.id), movement, records);
             }
         }
@@ -184,7 +184,7 @@ impl Controller {
 
     /// Takes a broker out of leaderships and ISRs, and fences it.
     fn fence(&self, broker: &BrokerRegistration, records: &mut Vec<MetadataRecord>) {
-        let movement = AvailabilityChange::Goes(broker.id);
+        let movement = AvailabilityChange::Inactive(broker.id);
         self.leader_and_isr_updates(&self.in_sync_on(broker.id), movement, records);
         if !broker.fenced {
             records.push(fencing(broker));

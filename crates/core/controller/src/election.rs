@@ -20,21 +20,23 @@ pub(crate) const MAX_PERIODIC_ELECTIONS: usize = 1_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AvailabilityChange {
     /// The broker is being unfenced, so it can be elected although its registration still shows it as fenced.
-    Comes(NodeId),
+    Unfenced(NodeId),
     /// The broker leaves every ISR and loses its leaderships.
-    Goes(NodeId),
+    Inactive(NodeId),
     /// The broker becomes unavailable without losing records. It loses its leaderships, but stays in any ISR in which no other member is
     /// known to be alive.
     Unavailable(NodeId),
-    /// The broker shut down uncleanly. It leaves the ISR as with `Goes`, but may have lost records, so it is not an eligible leader
+    /// The broker shut down uncleanly. It leaves the ISR as with `Inactive`, but may have lost records, so it is not an eligible leader
     /// replica either.
     Crashed(NodeId),
 }
 
 impl AvailabilityChange {
     const fn broker(self) -> NodeId {
-        let (Self::Comes(broker) | Self::Goes(broker) | Self::Unavailable(broker) | Self::Crashed(broker)) =
-            self;
+        let (Self::Unfenced(broker)
+        | Self::Inactive(broker)
+        | Self::Unavailable(broker)
+        | Self::Crashed(broker)) = self;
         broker
     }
 }
@@ -131,7 +133,7 @@ impl Controller {
 
     fn is_alive_after(&self, movement: AvailabilityChange, broker: NodeId) -> bool {
         if broker == movement.broker() {
-            movement == AvailabilityChange::Comes(broker)
+            movement == AvailabilityChange::Unfenced(broker)
         } else {
             self.state.image.cluster.is_active(broker)
         }
@@ -153,7 +155,9 @@ impl Controller {
         // (ELR), or stays as the last ISR member.
         let remains_electable = partition.isr.len() <= rules.min_isr.unwrap_or(1);
         let leaves = |member: NodeId| match movement {
-            AvailabilityChange::Goes(broker) | AvailabilityChange::Crashed(broker) if broker == member => {
+            AvailabilityChange::Inactive(broker) | AvailabilityChange::Crashed(broker)
+                if broker == member =>
+            {
                 true
             }
             AvailabilityChange::Unavailable(broker) if broker == member => {

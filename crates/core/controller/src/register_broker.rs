@@ -165,7 +165,7 @@ impl Controller {
         planted!(
             self.planted,
             EligibleAfterCrash,
-            return self.clean_leader_and_isr_updates(&in_sync, AvailabilityChange::Goes(broker), records)
+            return self.clean_leader_and_isr_updates(&in_sync, AvailabilityChange::Inactive(broker), records)
         );
         if is_intact {
             return self.clean_leader_and_isr_updates(

@@ -30,7 +30,7 @@ impl Controller {
             return refused(ApiError::new(ErrorCode::BrokerIdNotRegistered, message));
         };
         let mut records = Vec::new();
-        let movement = AvailabilityChange::Goes(broker);
+        let movement = AvailabilityChange::Inactive(broker);
         self.leader_and_isr_updates(&self.in_sync_on(broker), movement, &mut records);
         records.push(UnregisterBrokerRecord { broker_id: broker.0, broker_epoch: registration.epoch }.into());
         if records.len() > MAX_RECORDS_PER_USER_OP {

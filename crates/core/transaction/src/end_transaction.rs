@@ -42,7 +42,7 @@ use crate::transaction::{
 /// The outcome of a valid EndTxn request.
 enum End {
     /// A retry of a completed request. Holds the producer id and epoch for the response.
-    Already(ProducerIdAndEpoch),
+    Retry(ProducerIdAndEpoch),
     /// End the transaction now, by moving it to PrepareCommit or PrepareAbort.
     Now,
 }
@@ -62,7 +62,7 @@ impl Shard {
             Ok(End::Now) => {
                 known.ending(context, request.committed, request.client_version, request.new_producer_id)
             }
-            Ok(End::Already(producer)) => return Decision::answer(ticket, Ok(producer)),
+            Ok(End::Retry(producer)) => return Decision::answer(ticket, Ok(producer)),
             Err(error) => Err(error.into()),
         };
         match next {
@@ -124,7 +124,7 @@ impl Transaction {
             (Ongoing, _) if may_be_late => Err(ErrorCode::ConcurrentTransactions),
             (PrepareCommit | PrepareAbort, _) => Err(ErrorCode::ConcurrentTransactions),
             (Ongoing, _) => Ok(End::Now),
-            (CompleteCommit, true) | (CompleteAbort, false) => Ok(End::Already(ProducerIdAndEpoch::NONE)),
+            (CompleteCommit, true) | (CompleteAbort, false) => Ok(End::Retry(ProducerIdAndEpoch::NONE)),
             (CompleteCommit | CompleteAbort | Empty, _) => Err(ErrorCode::InvalidTxnState),
         }
     }
@@ -152,7 +152,7 @@ impl Transaction {
         }
         match (self.state, request.committed, repeated) {
             (Ongoing, _, _) | (CompleteCommit | CompleteAbort | Empty, false, false) => Ok(End::Now),
-            (CompleteCommit, true, true) | (CompleteAbort, false, true) => Ok(End::Already(self.producer)),
+            (CompleteCommit, true, true) | (CompleteAbort, false, true) => Ok(End::Retry(self.producer)),
             (CompleteCommit | CompleteAbort | Empty, _, _) => Err(ErrorCode::InvalidTxnState),
             (PrepareCommit | PrepareAbort, _, _) => Err(ErrorCode::ConcurrentTransactions),
         }

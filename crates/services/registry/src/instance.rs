@@ -28,7 +28,7 @@ const FORWARDED: &str = "x-forward";
 
 /// The result of a registry write: executed by this instance, or forwarded to the leader.
 pub(crate) enum WriteOutcome<T> {
-    Here(T),
+    Local(T),
     /// The write was forwarded to the registry's leader, which returned this HTTP response.
     Forwarded(Response<Bytes>),
 }
@@ -138,7 +138,7 @@ impl Instance {
                 ));
             }
         }
-        Ok(WriteOutcome::Here(decision.response))
+        Ok(WriteOutcome::Local(decision.response))
     }
 
     /// Forwards a request to the leader registry instance and returns its response. Returns `None` if this instance is or becomes the

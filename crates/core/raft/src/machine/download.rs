@@ -49,7 +49,7 @@ impl<L: RaftLog> Raft<L> {
 
     pub(super) fn on_piece(&mut self, mut response: FetchSnapshotResponse) -> Result<(), FetchFailure> {
         check_error(response.error_code)?;
-        let misfit = || FetchFailure::Wrong("a piece of a snapshot does not fit".to_owned());
+        let misfit = || FetchFailure::Retriable("a piece of a snapshot does not fit".to_owned());
         let piece = response.topics.pop().and_then(|mut topic| topic.partitions.pop()).ok_or_else(misfit)?;
         let error = ErrorCode::from_code(piece.error_code);
         let is_gone = matches!(error, ErrorCode::SnapshotNotFound | ErrorCode::PositionOutOfRange);

@@ -60,14 +60,18 @@ pub(super) enum FetchFailure {
     /// The Raft fetch request got no response.
     Lost,
     /// An error that is logged as a warning and retried.
-    Wrong(String),
+    Retriable(String),
     /// An error after which this replica must stop.
     Fatal(String),
 }
 
 impl From<LogFailure> for FetchFailure {
     fn from(failure: LogFailure) -> Self {
-        if failure.is_passing { FetchFailure::Wrong(failure.why) } else { FetchFailure::Fatal(failure.why) }
+        if failure.is_passing {
+            FetchFailure::Retriable(failure.why)
+        } else {
+            FetchFailure::Fatal(failure.why)
+        }
     }
 }
 
@@ -78,7 +82,7 @@ pub(super) fn check_error(error_code: i16) -> Result<(), FetchFailure> {
         | ErrorCode::FencedLeaderEpoch
         | ErrorCode::NotLeaderOrFollower
         | ErrorCode::BrokerNotAvailable => Err(FetchFailure::NoLeader),
-        error => Err(FetchFailure::Wrong(format!("a controller returned {}", error.name()))),
+        error => Err(FetchFailure::Retriable(format!("a controller returned {}", error.name()))),
     }
 }
 
@@ -194,7 +198,7 @@ impl<L: RaftLog> Raft<L> {
                 self.schedule_election();
             }
             (FetchFailure::NoLeader | FetchFailure::Lost, _) => {}
-            (FetchFailure::Wrong(why), _) => self.actions.push_back(Action::Warn(why)),
+            (FetchFailure::Retriable(why), _) => self.actions.push_back(Action::Warn(why)),
             (FetchFailure::Fatal(why), _) => self.actions.push_back(Action::Fail(why)),
         }
         let fetcher = &mut self.fetcher;
@@ -229,8 +233,8 @@ impl<L: RaftLog> Raft<L> {
     fn on_fetched(&mut self, response: &FetchResponse) -> Result<(), FetchFailure> {
         check_error(response.error_code)?;
         let partition = only(&response.responses).and_then(|topic| only(&topic.partitions));
-        let partition =
-            partition.ok_or_else(|| FetchFailure::Wrong("a Fetch response names no partition".to_owned()))?;
+        let partition = partition
+            .ok_or_else(|| FetchFailure::Retriable("a Fetch response names no partition".to_owned()))?;
         self.check_fetched_from(&told!(response, partition.current_leader), partition.error_code)?;
         let (diverging, snapshot) = (&partition.diverging_epoch, &partition.snapshot_id);
         if diverging.epoch >= 0 {
@@ -264,7 +268,7 @@ impl<L: RaftLog> Raft<L> {
 
     /// Appends fetched records one batch at a time, because a response may be larger than a segment.
     fn append_fetched(&mut self, bytes: &[u8]) -> Result<(), FetchFailure> {
-        let damaged = |why: String| FetchFailure::Wrong(format!("what was fetched is damaged: {why}"));
+        let damaged = |why: String| FetchFailure::Retriable(format!("what was fetched is damaged: {why}"));
         let fetched = check_fetched(bytes, self.log.end().offset, self.election.epoch)
             .map_err(|error| damaged(error.to_string()))?;
         let fetched = fetched.ok_or_else(|| damaged("it holds no whole batch".to_owned()))?;

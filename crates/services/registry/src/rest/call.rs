@@ -180,7 +180,7 @@ impl Call {
         respond: impl AsyncFnOnce(T) -> Reply,
     ) -> Reply {
         match self.instance.write(&self.request, state, decide).await? {
-            WriteOutcome::Here(response) => respond(response).await,
+            WriteOutcome::Local(response) => respond(response).await,
             WriteOutcome::Forwarded(response) => Ok(response.map(Body::from)),
         }
     }

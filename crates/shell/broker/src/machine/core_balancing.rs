@@ -17,10 +17,10 @@ const WORTH_IT: Busy = 300;
 /// Which of a core's active connections move to another core, and the target core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Migration {
-    /// All active connections migrate to this core.
+    /// All active connections migrate to the core with this index.
     All(usize),
-    /// Every second active connection migrates to this core. The first one stays, because a core's only connection gains nothing by
-    /// moving.
+    /// Every second active connection migrates to the core with this index. The first one stays, because moving a core's only
+    /// connection would only move its load.
     EveryOther(usize),
 }
 

@@ -38,8 +38,8 @@ const MAX_RESPONSE_BYTES: usize = 64 << 20;
 pub(super) enum Location {
     Unknown,
     /// The active controller is on this node, so no connection is needed.
-    Here,
-    There {
+    Local,
+    Remote {
         id: NodeId,
         address: HostPort,
         /// The quorum leader's epoch. A change resends the pending request, because a re-elected leader may have lost it in a power
@@ -209,9 +209,9 @@ async fn run(
                 break;
             }
             let (id, address) = match controller.get_and_update() {
-                Location::There { id, address, .. } => (id, address),
+                Location::Remote { id, address, .. } => (id, address),
                 // The active controller is now on this node. Drop the request, which gives its caller `NotController`.
-                Location::Here => break,
+                Location::Local => break,
                 // No active controller is known, so wait for an election or the request's deadline.
                 Location::Unknown => {
                     match select2(controller.changed(), runtime.sleep_until(call.deadline())).await {

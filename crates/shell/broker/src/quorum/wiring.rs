@@ -106,9 +106,9 @@ impl QuorumOutputs {
             self.status.send(status);
         }
         let location = match status.leader_id.zip(raft.leader_address()) {
-            _ if is_active => Location::Here,
+            _ if is_active => Location::Local,
             Some((id, address)) if role != Role::Leader => {
-                Location::There { id, address, epoch: status.epoch }
+                Location::Remote { id, address, epoch: status.epoch }
             }
             _ => Location::Unknown,
         };

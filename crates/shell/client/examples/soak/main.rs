@@ -145,7 +145,7 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
         made?;
     }
     let checker = Rc::new(RefCell::new(Checker::default()));
-    let mood = Rc::new(Cell::new(ReaderPhase::Wild));
+    let mood = Rc::new(Cell::new(ReaderPhase::Random));
     for _ in 0..READERS {
         let task = readers::member(world.clone(), word.clone(), checker.clone(), mood.clone());
         runtime.spawn_detached("reader", task);
@@ -156,7 +156,7 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
     for writer in writers {
         let _ = writer.await;
     }
-    mood.set(ReaderPhase::Calm);
+    mood.set(ReaderPhase::CatchingUp);
     readers::all(&world, &checker).await?;
     // Wait until the group has consumed the whole log.
     let until = runtime.now() + Duration::from_secs(90);

@@ -38,9 +38,9 @@ impl RebalanceListener for Next {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum ReaderPhase {
     /// Readers join, leave and cancel reads at random.
-    Wild,
+    Random,
     /// Readers stay in the group to catch up.
-    Calm,
+    CatchingUp,
     /// Readers stop.
     Over,
 }
@@ -87,11 +87,12 @@ async fn read_as_member(
     // The processed offsets, committed manually for at-least-once delivery.
     let mut done: BTreeMap<TopicPartition, CommittedOffset> = BTreeMap::new();
     for round in 0.. {
-        if mood.get() == ReaderPhase::Over || (mood.get() == ReaderPhase::Wild && round >= rounds) {
+        if mood.get() == ReaderPhase::Over || (mood.get() == ReaderPhase::Random && round >= rounds) {
             break;
         }
         // Cancelling a read at a random time must lose no record.
-        let most = if mood.get() == ReaderPhase::Calm || world.below(50) == 0 { 300_000 } else { 2_000 };
+        let most =
+            if mood.get() == ReaderPhase::CatchingUp || world.below(50) == 0 { 300_000 } else { 2_000 };
         let allowed = Duration::from_micros(world.below(most));
         let Ok(Some(record)) = world.runtime.timeout(allowed, stream.next()).await else { continue };
         let record = match record {

@@ -43,7 +43,7 @@ enum Stage {
     /// Coordinator records that are stored in the wrong partition for their key are being moved to the correct one.
     Moving,
     /// This process has finished moving misplaced keys, such as group ids, out of this coordinator partition, and will move no more.
-    Through,
+    Finished,
 }
 
 /// Tracks, for each partition of a coordinator's internal topic, the progress of moving groups or transactional ids that earlier builds
@@ -84,7 +84,7 @@ impl Relocations {
             Err(LoadError::Failed(why)) => {
                 // If this coordinator partition fails to load, mark its relocation as done, so that the partition with which it exchanges
                 // misplaced records does not wait for it.
-                self.advance(here, Stage::Through);
+                self.advance(here, Stage::Finished);
                 return Err(LoadError::Failed(why));
             }
             read => read?,
@@ -102,9 +102,9 @@ impl Relocations {
                 moved?;
             }
             if pair().is_none() {
-                self.advance(there, Stage::Through);
+                self.advance(there, Stage::Finished);
             }
-            if [here, there].iter().all(|index| lock(&self.stages).get(index) == Some(&Stage::Through)) {
+            if [here, there].iter().all(|index| lock(&self.stages).get(index) == Some(&Stage::Finished)) {
                 break;
             }
             // Wait with a timeout, because there is no notification if the other coordinator partition of this key relocation goes
@@ -132,7 +132,7 @@ impl Relocations {
             // After losing leadership, clear the partition's progress, so that the coordinator of the next leader epoch resumes
             // relocating its records.
             Err(LoadError::Resigned) => lock(&self.stages).remove(&partition),
-            _ => lock(&self.stages).insert(partition, Stage::Through),
+            _ => lock(&self.stages).insert(partition, Stage::Finished),
         };
         self.changed.notify_waiters();
     }
