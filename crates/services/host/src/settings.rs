@@ -22,13 +22,11 @@ impl Settings {
     /// A value is invalid or missing.
     pub fn parse(rows: &[Definition], prefix: &str, given: &Properties) -> Result<Self, ConfigError> {
         let parse = |row: &Definition| {
-            let full_name = format!("configuration {prefix}{}", row.name);
-            let value = match given.get(&format!("{prefix}{}", row.name)) {
-                Some(text) => row.parse(text).map_err(|ConfigError(message)| {
-                    ConfigError(message.replacen(&format!("configuration {}", row.name), &full_name, 1))
-                })?,
+            let full_name = format!("{prefix}{}", row.name);
+            let value = match given.get(&full_name) {
+                Some(text) => row.parse_as(&full_name, text)?,
                 None if row.default == Fallback::Required => {
-                    return Err(ConfigError(format!("Missing required {full_name}")));
+                    return Err(ConfigError(format!("Missing required configuration {full_name}")));
                 }
                 None => row.default_value(),
             };
@@ -111,4 +109,25 @@ impl Settings {
 
 pub(crate) fn is_in_family(row: &Definition, name: &str) -> bool {
     row.name.strip_suffix('*').is_some_and(|prefix| name.starts_with(prefix))
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_base::config::definition::{NULL, int, list};
+    use headwater_client::config::properties;
+
+    use super::Settings;
+
+    #[test]
+    fn an_invalid_value_is_reported_with_the_prefixed_name() {
+        let rows = [int("n", NULL).at_least(1.0), list("l", NULL).list_of(&["a"])];
+        for (name, value, reason) in [
+            ("p.n", "configuration n", "Not a number of type INT"),
+            ("p.n", "0", "Value must be at least 1"),
+            ("p.l", "b", "String must be one of: a"),
+        ] {
+            let error = Settings::parse(&rows, "p.", &properties([(name, value)])).err().expect(value);
+            assert_eq!(error.0, format!("Invalid value {value} for configuration {name}: {reason}"));
+        }
+    }
 }

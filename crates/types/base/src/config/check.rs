@@ -5,9 +5,8 @@ use super::host_port;
 use super::iso_duration;
 use super::value::{ConfigError, Value, double_text};
 
-/// Applies a setting's validator to a parsed value.
-pub(super) fn check(definition: &Definition, value: &Value) -> Result<(), ConfigError> {
-    let name = definition.name;
+/// Applies a setting's validator to a parsed value. `name` is the setting's name in "Invalid value" messages.
+pub(super) fn check(definition: &Definition, name: &str, value: &Value) -> Result<(), ConfigError> {
     let invalid = |what: String| Err(ConfigError::invalid(name, value.in_message(), what));
     match definition.check {
         Check::Any => Ok(()),
@@ -22,7 +21,7 @@ pub(super) fn check(definition: &Definition, value: &Value) -> Result<(), Config
             Value::Text(text) if choices.iter().any(|choice| choice.eq_ignore_ascii_case(text)) => Ok(()),
             _ => invalid(format!("String must be one of (case insensitive): {}", choices.join(", "))),
         },
-        Check::ListOf { of, may_be_empty } => list_of(name, value, of, may_be_empty),
+        Check::ListOf { of, may_be_empty } => list_of(definition.name, name, value, of, may_be_empty),
         Check::NotEmpty => match value {
             Value::Text(text) if text.is_empty() => invalid("String must be non-empty".to_owned()),
             _ => Ok(()),
@@ -92,7 +91,13 @@ fn one_of(name: &str, value: &Value, choices: &[&str]) -> Result<(), ConfigError
     }
 }
 
-fn list_of(name: &str, value: &Value, of: &[&str], may_be_empty: bool) -> Result<(), ConfigError> {
+fn list_of(
+    name: &str,
+    display_name: &str,
+    value: &Value,
+    of: &[&str],
+    may_be_empty: bool,
+) -> Result<(), ConfigError> {
     let entries = entries(value);
     if entries.is_empty() && !may_be_empty && *value != Value::Null {
         let valid =
@@ -106,7 +111,7 @@ fn list_of(name: &str, value: &Value, of: &[&str], may_be_empty: bool) -> Result
             return Err(ConfigError(format!("Configuration '{name}' values must not be empty.")));
         }
         if !of.is_empty() {
-            one_of(name, &Value::Text(entry.clone()), of)?;
+            one_of(display_name, &Value::Text(entry.clone()), of)?;
         }
     }
     Ok(())

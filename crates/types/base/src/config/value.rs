@@ -41,13 +41,21 @@ impl Definition {
     /// # Errors
     /// Kafka's error message if the value has the wrong type or fails validation.
     pub fn parse(&self, text: &str) -> Result<Value, ConfigError> {
-        let mut value = parse_kind(self.name, text, self.kind)?;
+        self.parse_as(self.name, text)
+    }
+
+    /// Like [`Self::parse`], but an "Invalid value" message calls the setting `display_name`, such as its name with a prefix.
+    ///
+    /// # Errors
+    /// Those of [`Self::parse`].
+    pub fn parse_as(&self, display_name: &str, text: &str) -> Result<Value, ConfigError> {
+        let mut value = parse_kind(display_name, text, self.kind)?;
         if let (Check::ListOf { .. }, Value::List(entries)) = (self.check, &mut value) {
             // Remove duplicate list entries before validation, as Kafka does (with a warning).
             let mut seen = BTreeSet::new();
             entries.retain(|entry| seen.insert(entry.clone()));
         }
-        check::check(self, &value)?;
+        check::check(self, display_name, &value)?;
         Ok(value)
     }
 
