@@ -7,7 +7,7 @@
 use std::path::Path;
 
 use headwater_client::config::{properties, providers};
-use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_connector_api::Problem;
 
 use crate::settings::{Mode, WorkerConfig};
@@ -31,22 +31,18 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String>
     if !value.contains("${") {
         return Ok(value.to_owned());
     }
-    let mut texts = provider_settings(worker);
+    let texts = provider_settings(worker);
     let value =
         if worker.is_restricted() { check_variables(worker, &texts, value)? } else { value.to_owned() };
-    // Resolve the value under the fixed name `value`, so that a connector's setting named like `config.providers` cannot configure a
-    // config provider.
-    texts.insert("value".to_owned(), value);
-    let about = |message: &str| ConnectError::config(message.replacen("value", name, 1));
-    let (mut resolved, unresolved) =
-        providers::resolve(&texts).map_err(|error| about(&error.0).with_source(error))?;
-    match unresolved.first() {
+    let (resolved, unresolved) = providers::resolve_value(&texts, name, &value)
+        .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
+    match unresolved.into_iter().next() {
         // When Connect runs as a hosted service, reject an unresolved config provider variable. Otherwise leave it in place, as Kafka
         // does.
-        Some(message) if worker.mode == Mode::Service => {
-            Err(about(message.trim_end_matches(", and stays as it is")))
+        Some(variable) if worker.mode == Mode::Service => {
+            Err(ConnectError::from_source(ErrorKind::Config, variable))
         }
-        _ => Ok(resolved.remove("value").unwrap_or_default()),
+        _ => Ok(resolved),
     }
 }
 
@@ -64,7 +60,7 @@ pub(crate) fn provider_settings(worker: &WorkerConfig) -> Properties {
 }
 
 /// Checks that the config variables in a value are allowed, and returns the value with their paths resolved. It parses variables the same
-/// way as `providers::resolve`.
+/// way as `providers::resolve_value`.
 fn check_variables(worker: &WorkerConfig, providers: &Properties, value: &str) -> Result<String> {
     let (mut checked, mut rest) = (String::new(), value);
     while let Some((before, (variable, after))) =

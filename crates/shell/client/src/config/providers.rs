@@ -29,6 +29,14 @@ enum Provider {
     Environment(Regex),
 }
 
+/// A variable whose provider has no value for it, or is not allowed to read the value.
+#[derive(Debug, thiserror::Error)]
+#[error("{setting}: ${{{variable}}} names nothing that is there or may be read")]
+pub struct UnresolvedVariable {
+    setting: String,
+    variable: String,
+}
+
 /// Substitutes variables. Returns the resolved settings and warnings about unresolved variables.
 ///
 /// # Errors
@@ -36,6 +44,52 @@ enum Provider {
 pub fn resolve(
     texts: &BTreeMap<String, String>,
 ) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
+    let names = texts.get(KEY).map(String::as_str).unwrap_or_default();
+    let providers = load(texts)?;
+    let (mut resolved, mut unknown) = (texts.clone(), Vec::new());
+    for (key, text) in &mut resolved {
+        let mut stayed = Vec::new();
+        *text = replaced(key, text, &providers, &mut stayed)?;
+        for (variable, has_provider) in stayed {
+            let unresolved = UnresolvedVariable { setting: key.clone(), variable };
+            // Omit the variable from the message if it has no provider: the `${...}` text may then be a literal part of a secret.
+            let no_provider =
+                || format!("{key} has a variable, and {KEY} names no provider with a class for it");
+            match (is_secret(key), has_provider) {
+                (true, true) => {
+                    return Err(ConfigError(format!("{unresolved}, and would itself be the secret")));
+                }
+                (true, false) if !names.trim().is_empty() => return Err(ConfigError(no_provider())),
+                (true, false) => unknown.push(format!("{}: the text itself is the secret", no_provider())),
+                (false, true) => unknown.push(format!("{unresolved}, and stays as it is")),
+                (false, false) => {}
+            }
+        }
+    }
+    Ok((resolved, unknown))
+}
+
+/// Substitutes the variables in the value of one setting, with the providers that `provider_settings` configures. Returns the value and
+/// the variables that their provider did not resolve. Unlike [`resolve`], it leaves these in place even in a secret.
+///
+/// # Errors
+/// An invalid provider configuration or an unreadable file.
+pub fn resolve_value(
+    provider_settings: &BTreeMap<String, String>,
+    setting: &str,
+    value: &str,
+) -> Result<(String, Vec<UnresolvedVariable>), ConfigError> {
+    let mut stayed = Vec::new();
+    let value = replaced(setting, value, &load(provider_settings)?, &mut stayed)?;
+    let unresolved = stayed
+        .into_iter()
+        .filter(|(_, has_provider)| *has_provider)
+        .map(|(variable, _)| UnresolvedVariable { setting: setting.to_owned(), variable });
+    Ok((value, unresolved.collect()))
+}
+
+/// Creates the configured providers, by name.
+fn load(texts: &BTreeMap<String, String>) -> Result<BTreeMap<&str, Provider>, ConfigError> {
     let names = texts.get(KEY).map(String::as_str).unwrap_or_default();
     let mut providers = BTreeMap::new();
     for name in names.split(',').map(str::trim).filter(|name| !name.is_empty()) {
@@ -62,27 +116,7 @@ pub fn resolve(
         };
         providers.insert(name, provider);
     }
-    let (mut resolved, mut unknown) = (texts.clone(), Vec::new());
-    for (key, text) in &mut resolved {
-        let mut stayed = Vec::new();
-        *text = replaced(key, text, &providers, &mut stayed)?;
-        for (variable, has_provider) in stayed {
-            let nothing = || format!("{key}: ${{{variable}}} names nothing that is there or may be read");
-            // Omit the variable from the message if it has no provider: the `${...}` text may then be a literal part of a secret.
-            let no_provider =
-                || format!("{key} has a variable, and {KEY} names no provider with a class for it");
-            match (is_secret(key), has_provider) {
-                (true, true) => {
-                    return Err(ConfigError(format!("{}, and would itself be the secret", nothing())));
-                }
-                (true, false) if !names.trim().is_empty() => return Err(ConfigError(no_provider())),
-                (true, false) => unknown.push(format!("{}: the text itself is the secret", no_provider())),
-                (false, true) => unknown.push(format!("{}, and stays as it is", nothing())),
-                (false, false) => {}
-            }
-        }
-    }
-    Ok((resolved, unknown))
+    Ok(providers)
 }
 
 /// Substitutes `config.providers` variables in a client's settings with [`resolve`], then removes the providers' own settings.
@@ -271,6 +305,22 @@ mod tests {
                 assert_eq!((texts[key].as_str(), warnings.len()), (value, 1));
                 assert!(!warnings[0].contains("s3cret"), "{warnings:?}");
             }
+        }
+    }
+
+    #[test]
+    fn one_value_reports_the_variables_that_their_provider_did_not_resolve() {
+        let class = format!("{PACKAGE}EnvVarConfigProvider");
+        let providers =
+            crate::config::properties([(KEY, "env"), ("config.providers.env.class", class.as_str())]);
+        let given = "${other:x} ${env:HEADWATER_IS_NOT_SET}";
+        for name in [KEY, "ssl.key.password"] {
+            let (value, unresolved) = resolve_value(&providers, name, given).expect(name);
+            assert_eq!((value.as_str(), unresolved.len()), (given, 1));
+            assert_eq!(
+                unresolved[0].to_string(),
+                format!("{name}: ${{env:HEADWATER_IS_NOT_SET}} names nothing that is there or may be read")
+            );
         }
     }
 
