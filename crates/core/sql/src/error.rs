@@ -226,6 +226,15 @@ impl From<ValueError> for Error {
 /// Returns the hint ` Did you mean X?`, where X is the candidate most similar to a misspelled word. Returns an empty string if none is
 /// similar enough.
 pub fn suggestion<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {
+    suggestion_with(word, candidates, ", in backquotes")
+}
+
+/// Like [`suggestion`], with `quoting_advice` after a candidate that is not in upper case.
+pub(crate) fn suggestion_with<'a>(
+    word: &str,
+    candidates: impl IntoIterator<Item = &'a str>,
+    quoting_advice: &str,
+) -> String {
     const MAX_WORD_BYTES: usize = 100;
     if word.len() > MAX_WORD_BYTES {
         return String::new();
@@ -235,7 +244,7 @@ pub fn suggestion<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>)
     let nearest = similar.map(|candidate| (distance(&upper, &candidate.to_uppercase()), candidate)).min();
     match nearest.filter(|(distance, _)| *distance <= (word.len() / 3).clamp(1, 3) && *distance < word.len())
     {
-        Some((_, name)) if name != name.to_uppercase() => format!(" Did you mean `{name}`, in backquotes?"),
+        Some((_, name)) if name != name.to_uppercase() => format!(" Did you mean `{name}`{quoting_advice}?"),
         Some((_, name)) => format!(" Did you mean {name}?"),
         None => String::new(),
     }

@@ -8,7 +8,7 @@ use super::create::to_columns;
 use super::query::Mode;
 use super::{Planner, Select, using};
 use crate::ast::{self, Comparison, JoinKind, Query, Relation};
-use crate::error::{Error, Result, suggestion};
+use crate::error::{Error, Result, suggestion_with};
 use crate::expr::analyze::Analyzer;
 use crate::expr::scope::{Entry, Origin, PSEUDO_COLUMNS, Scope};
 use crate::expr::{Expr, Op};
@@ -304,8 +304,7 @@ impl Planner<'_> {
                 .sources()
                 .map(|source| source.name.as_str())
                 .chain(names.iter().map(String::as_str));
-            let (name, hint) =
-                (&relation.spelling, suggestion(&relation.name.text, known).replace(", in backquotes", ""));
+            let (name, hint) = (&relation.spelling, suggestion_with(&relation.name.text, known, ""));
             return Err(if mode == Mode::Persistent {
                 missing
             } else {
