@@ -20,7 +20,7 @@ pub(crate) const IN_PROGRESS: &str = "an election is in progress";
 
 /// Joins the schema registry's leader election group. The returned channel reports every leader change until the service host stops.
 pub(crate) fn start(context: &Context) -> watch::Receiver<Leader> {
-    let (leader, receiver) = watch::channel(Leader::Unknown(IN_PROGRESS.to_owned()));
+    let (leader, receiver) = watch::channel(Leader::Electing);
     let group = context.settings().text("schema.registry.group.id").unwrap_or_default().to_owned();
     let election = Election { context: context.clone(), group, leader };
     context.spawn("election", async move |stop| {
@@ -81,9 +81,7 @@ impl Election {
                     member.rejoin();
                 }
             }
-            GroupEvent::Rebalancing | GroupEvent::Lost => {
-                self.report(Leader::Unknown(IN_PROGRESS.to_owned()))
-            }
+            GroupEvent::Rebalancing | GroupEvent::Lost => self.report(Leader::Electing),
         }
         Ok(())
     }
@@ -96,6 +94,7 @@ impl Election {
         match leader {
             Leader::This => tracing::info!(group, "this instance is the registry's leader"),
             Leader::Other(url) => tracing::info!(group, leader = url, "forwarding the registry's writes"),
+            Leader::Electing => tracing::info!(group, reason = IN_PROGRESS, "the registry has no leader"),
             Leader::Unknown(reason) => tracing::info!(group, reason, "the registry has no leader"),
         }
     }

@@ -153,6 +153,7 @@ impl Instance {
             let known = leader.borrow_and_update().clone();
             let (failure, next_try) = match known {
                 Leader::This => return Ok(None),
+                Leader::Electing => (Failure::unknown_leader(election::IN_PROGRESS), deadline),
                 Leader::Unknown(reason) => (Failure::unknown_leader(&reason), deadline),
                 Leader::Other(_) if request.headers().get_all(FORWARDED).iter().count() >= MAX_HOPS => {
                     (Failure::unknown_leader("the instances disagree on it"), deadline)

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::http::Uri;
 use headwater_host::platform::{Owned, Problem, ServiceReport, SubjectKind};
 
-use crate::election::IN_PROGRESS;
 use crate::instance::Instance;
 use crate::machine::Leader;
 
@@ -25,7 +24,7 @@ pub(crate) async fn collect(instance: Arc<Instance>) -> ServiceReport {
                 .instances
                 .extend(Uri::try_from(url).ok().and_then(|url| Some(url.authority()?.to_string())));
         }
-        Some(Leader::Unknown(reason)) if reason != IN_PROGRESS => {
+        Some(Leader::Unknown(reason)) => {
             let detail = format!("Schemas cannot be registered: {reason}");
             report.problems.push(Problem::of_service(&owner.name, "has no leader", &detail));
         }

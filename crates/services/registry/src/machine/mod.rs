@@ -70,7 +70,9 @@ pub(crate) enum Leader {
     This,
     /// The leader is the instance at this URL.
     Other(String),
-    /// The registry has no known leader. Holds the reason.
+    /// An election is in progress.
+    Electing,
+    /// The election failed or has stopped. Holds the reason.
     Unknown(String),
 }
 
