@@ -12,7 +12,7 @@ pub enum Error {
     Client(#[from] headwater_client::Error),
     /// A file could not be read or written.
     #[error("{path}: {1}", path = .0.display())]
-    File(PathBuf, #[source] std::io::Error),
+    File(PathBuf, std::io::Error),
     /// The operation would do harm or cannot succeed. The text says why, and what to do.
     #[error("{0}")]
     Refused(String),
