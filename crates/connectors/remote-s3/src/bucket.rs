@@ -5,6 +5,7 @@ use std::sync::Once;
 
 use futures_util::StreamExt as _;
 use headwater_aws::{Aws, ErrorCode, connect_error, element};
+use headwater_connect_data::ConnectError;
 use headwater_http_client::header::HeaderMap;
 use headwater_http_client::{Method, push_encoded};
 use headwater_remote::store::{MAX_WHOLE_BYTES, StoreError};
@@ -26,7 +27,7 @@ pub(crate) struct Bucket {
 }
 
 fn path(key: &str) -> Result<Path> {
-    Path::parse(key).map_err(|error| StoreError::Failed(error.to_string()))
+    Path::parse(key).map_err(|error| StoreError::Client(error.into()))
 }
 
 fn failed(error: Error) -> StoreError {
@@ -35,7 +36,11 @@ fn failed(error: Error) -> StoreError {
         Error::NotFound { source, .. } if element(&source.to_string(), "Code") == "NoSuchKey" => {
             StoreError::NotFound
         }
-        _ => StoreError::Failed(connect_error(&error).message().replace('\n', " ")),
+        _ => {
+            let converted = connect_error(&error);
+            let line = converted.message().replace('\n', " ");
+            StoreError::Client(ConnectError::new(converted.kind(), line).with_source(error).into())
+        }
     }
 }
 
@@ -79,7 +84,7 @@ impl Bucket {
     /// would otherwise block all retries of the segment's upload, and the deletion of its objects.
     pub(crate) async fn abort_uploads(&self, key: &str) -> Result<()> {
         match self.abort_listed(&path(key)?).await {
-            Err(error) if error.is_retriable() => return Err(StoreError::Failed(error.message().to_owned())),
+            Err(error) if error.is_retriable() => return Err(StoreError::Client(error.into())),
             Err(error) => self.abort_warning.call_once(|| {
                 tracing::warn!(
                     %error,
@@ -128,7 +133,7 @@ impl Bucket {
         while let Some(chunk) = body.next().await {
             let chunk = chunk.map_err(failed)?;
             if bytes.len() + chunk.len() > len {
-                return Err(StoreError::Failed(format!("the response is larger than {len} bytes")));
+                return Err(StoreError::ResponseTooLarge { limit: len });
             }
             bytes.extend_from_slice(&chunk);
         }

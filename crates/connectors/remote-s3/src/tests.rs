@@ -35,7 +35,8 @@ fn error(status: u16, code: &str) -> Reply {
 async fn only_a_missing_key_is_not_found() {
     for (code, is_missing) in [("NoSuchKey", true), ("NoSuchBucket", false), ("", false)] {
         let (bucket, _server) = bucket(vec![error(404, code); 2]).await;
-        assert_eq!(bucket.get("a", None).await.unwrap_err() == StoreError::NotFound, is_missing, "{code}");
+        let error = bucket.get("a", None).await.unwrap_err();
+        assert_eq!(matches!(error, StoreError::NotFound), is_missing, "{code}");
         assert_eq!(bucket.delete("a").await.is_ok(), is_missing, "{code}");
     }
 }
@@ -61,7 +62,9 @@ async fn an_upload_has_the_storage_class_and_is_not_hashed() {
 async fn an_error_body_with_status_200_fails_a_completion() {
     let (bucket, _server) = bucket(vec![error(200, "InvalidPart"), Reply::new(404, "")]).await;
     let result = bucket.complete_upload("a", "1".to_owned(), vec!["tag".to_owned()]).await;
-    assert!(matches!(result, Err(StoreError::Failed(_))), "{result:?}");
+    let Err(StoreError::Client(cause)) = result else { panic!("{result:?}") };
+    let cause = cause.downcast_ref::<ConnectError>().unwrap();
+    assert!(cause.find_source::<object_store::Error>().is_some(), "{cause}");
 }
 
 #[tokio::test]
@@ -104,6 +107,6 @@ fn a_worker_survives_a_panic_and_cancels_abandoned_requests() {
             std::future::pending().await
         })));
         assert!(runtime.timeout(std::time::Duration::from_secs(60), released).await.is_ok());
-        assert_eq!(worker.run(Box::pin(async { Ok(1) })).await, Ok(1));
+        assert_eq!(worker.run(Box::pin(async { Ok(1) })).await.unwrap(), 1);
     });
 }

@@ -4,6 +4,7 @@ use std::io;
 use std::pin::pin;
 
 use futures_util::future::{BoxFuture, Either, select};
+use headwater_connect_data::ConnectError;
 use headwater_remote::store::{StoreError, StoreFuture};
 use headwater_runtime::{Runtime, exempt};
 use tokio::runtime::{Builder, Handle};
@@ -45,7 +46,9 @@ impl Worker {
         });
         self.executor.spawn(task);
         Box::pin(async move {
-            response.await.unwrap_or_else(|_| Err(StoreError::Failed("the S3 client panicked".to_owned())))
+            response.await.unwrap_or_else(|_| {
+                Err(StoreError::Client(ConnectError::fatal("the S3 client panicked").into()))
+            })
         })
     }
 }

@@ -117,7 +117,7 @@ async fn check(server: &Arc<SharedServer>, image: &Image) {
         return server.heartbeat_ages.reset();
     }
     for fence in expired {
-        if server.quorum.submit(fence).await == Ok(true) {
+        if matches!(server.quorum.submit(fence).await, Ok(true)) {
             tracing::info!(broker = %fence.broker, epoch = fence.epoch, "fenced a broker whose failover timeout has expired");
         }
     }

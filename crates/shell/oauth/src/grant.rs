@@ -6,7 +6,8 @@ use headwater_login::base64;
 use headwater_runtime::Runtime;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use crate::endpoint::{Failure, read};
+use crate::endpoint::read;
+use crate::error::Failure;
 use crate::http::Form;
 
 pub(crate) fn form(runtime: &Runtime, grant: &Grant, scope: Option<&str>) -> Result<Form, Failure> {

@@ -3,6 +3,7 @@
 //! `InvalidData` errors are permanent: a retry would fail in the same way.
 
 use std::cell::RefCell;
+use std::error::Error;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::Duration;
@@ -27,8 +28,8 @@ pub(crate) struct Form {
     pub(crate) body: String,
 }
 
-fn invalid(error: impl ToString) -> io::Error {
-    io::Error::new(ErrorKind::InvalidData, error.to_string())
+fn invalid(error: impl Into<Box<dyn Error + Send + Sync>>) -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, error)
 }
 
 /// Sends a GET request, or a POST if there is a form. Returns the status and the body.

@@ -11,7 +11,8 @@ use ring::signature::{
 };
 use serde_json::Value;
 
-use crate::endpoint::{Failure, fetch};
+use crate::endpoint::fetch;
+use crate::error::{Failure, FailureKind};
 
 /// The maximum number of keys tried for one token, which may have no key id.
 const MAX_TRIED: usize = 8;
@@ -59,7 +60,7 @@ impl KeySet {
     /// If the document cannot be fetched or is not a JWKS.
     pub async fn fetch(runtime: &Runtime, endpoint: &Endpoint) -> Result<Self, Failure> {
         let document = fetch(runtime, endpoint, None).await?;
-        Self::of(&document).ok_or_else(|| Failure::permanent(endpoint, "no JWKS: it has no list \"keys\""))
+        Self::of(&document).ok_or_else(|| Failure::new(endpoint, FailureKind::NoKeys))
     }
 
     /// Reads a JWKS; `None` if the document is not one.

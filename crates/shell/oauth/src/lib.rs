@@ -10,6 +10,7 @@
 //! Listeners, SASL messages and the validation of required claims are outside this crate; see `headwater-security`.
 
 mod endpoint;
+mod error;
 mod grant;
 mod http;
 mod keys;
@@ -17,7 +18,7 @@ mod keys;
 mod tests;
 mod tokens;
 
-pub use endpoint::Failure;
+pub use error::Failure;
 pub use headwater_login::jwt::{Jwt, UnknownGroups};
 pub use keys::{KeySet, Unverified};
 pub use tokens::credential_source;

@@ -10,7 +10,8 @@ use headwater_login::jwt::{self, Jwt};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::Permits;
 
-use crate::endpoint::{Failure, fetch, read};
+use crate::endpoint::{fetch, read};
+use crate::error::{Failure, FailureKind};
 use crate::grant;
 
 /// The back-off after a failed token request.
@@ -54,7 +55,7 @@ impl CredentialSource for Tokens {
         Box::pin(async move {
             let token = self.token(&runtime).await.map_err(|failure| {
                 let refused = LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed);
-                let kind = if failure.is_lasting { refused } else { LinkErrorKind::Disconnected };
+                let kind = if failure.is_permanent() { refused } else { LinkErrorKind::Disconnected };
                 LinkError::new(kind, format!("no token from {failure}"))
             })?;
             Ok(Credentials::Bearer { token: Secret(token), extensions: self.login.extensions.clone() })
@@ -70,7 +71,7 @@ impl Tokens {
             }
             TokenSource::File(path) => {
                 let token = Some(read(runtime, path)?).filter(|text| jwt::is_bearer_token(text));
-                token.ok_or_else(|| Failure::permanent(path, "the file must have a token and nothing else"))
+                token.ok_or_else(|| Failure::new(path, FailureKind::InvalidTokenFile))
             }
             TokenSource::Provider { endpoint, grant, scope } => {
                 let _turn = self.turn.acquire(1).await;
@@ -123,7 +124,7 @@ async fn ask(
     let mut tokens =
         ["access_token", "id_token"].into_iter().filter_map(|name| answer[name].as_str().map(str::trim));
     let token = tokens.find(|token| jwt::is_bearer_token(token));
-    let token = token.ok_or_else(|| Failure::permanent(endpoint, "the response has no access_token"))?;
+    let token = token.ok_or_else(|| Failure::new(endpoint, FailureKind::NoAccessToken))?;
     let life_ms = match Jwt::parse(token).and_then(|token| token.claims()?.time_ms("exp").ok()?) {
         Some(expires_ms) => u64::try_from(expires_ms.saturating_sub(runtime.wall_clock_ms())).unwrap_or(0),
         None => answer["expires_in"].as_u64().unwrap_or(0).saturating_mul(1_000),

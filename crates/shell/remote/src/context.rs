@@ -115,10 +115,10 @@ impl Context {
     }
 
     async fn response<T>(&self, sent: Result<StoreFuture<T>, Panicked>) -> Result<T, StoreError> {
-        let panicked = |panic: Panicked| StoreError::Failed(format!("the store panicked: {}", panic.message));
-        let mut response = sent.map_err(panicked)?;
+        let mut response = sent.map_err(StoreError::Panicked)?;
         let response = poll_fn(|task| {
-            exempt(|| response.as_mut().poll(task)).unwrap_or_else(|it| Poll::Ready(Err(panicked(it))))
+            exempt(|| response.as_mut().poll(task))
+                .unwrap_or_else(|it| Poll::Ready(Err(StoreError::Panicked(it))))
         });
         self.runtime
             .timeout(self.values().request_timeout, response)

@@ -38,6 +38,7 @@ pub enum RemoteError {
 impl RemoteError {
     /// Whether the object store error may affect only one object, for example a locked one, so that requests for others may succeed.
     pub(crate) fn may_concern_one_object(&self) -> bool {
-        matches!(self, Self::Store { cause: StoreError::Failed(_), .. })
+        let Self::Store { cause, .. } = self else { return false };
+        !matches!(cause, StoreError::NotFound | StoreError::TimedOut)
     }
 }

@@ -32,7 +32,7 @@ pub fn key_store_as_pem(store: &[u8], password: Option<&str>) -> Result<String, 
     } else {
         let password = Some(password.unwrap_or_default());
         let [entry] = <[_; 1]>::try_from(store::read(store, password, password)?.keys)
-            .map_err(|keys| Unusable(format!("it has {} private keys, and must have one", keys.len())))?;
+            .map_err(|keys| Unusable::KeyCount(keys.len()))?;
         (entry.certificates, PrivateKeyDer::Pkcs8(entry.key.into()))
     };
     if provider().key_provider.load_private_key(key.clone_key()).is_err()

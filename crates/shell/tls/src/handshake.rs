@@ -3,7 +3,7 @@
 use rustls::Connection;
 use rustls::server::ServerConnection;
 
-use crate::{Acceptor, Connector, Unusable, cause};
+use crate::{Acceptor, Connector, HandshakeError};
 
 /// An upper bound on the number of message flights in a TLS handshake.
 const MAX_FLIGHTS: usize = 8;
@@ -12,19 +12,18 @@ const MAX_FLIGHTS: usize = 8;
 ///
 /// # Errors
 /// Why one side rejects the other.
-pub fn try_handshake(connector: &Connector, host: &str, acceptor: &Acceptor) -> Result<(), Unusable> {
-    let failed = |why: &dyn std::fmt::Display| Unusable(why.to_string());
-    let mut client = Connection::from(connector.begin(host).map_err(|error| failed(&error))?);
-    let server = ServerConnection::new(acceptor.0.clone()).map_err(|error| failed(&error))?;
+pub fn try_handshake(connector: &Connector, host: &str, acceptor: &Acceptor) -> Result<(), HandshakeError> {
+    let mut client = Connection::from(connector.begin(host).map_err(HandshakeError::ClientSetup)?);
+    let server = ServerConnection::new(acceptor.0.clone()).map_err(HandshakeError::ServerSetup)?;
     let mut server = Connection::from(server);
     for _ in 0..MAX_FLIGHTS {
-        deliver(&mut client, &mut server).map_err(|error| Unusable(cause::server_message(&error)))?;
-        deliver(&mut server, &mut client).map_err(|error| Unusable(cause::client_message(&error)))?;
+        deliver(&mut client, &mut server).map_err(HandshakeError::RejectedByServer)?;
+        deliver(&mut server, &mut client).map_err(HandshakeError::RejectedByClient)?;
         if !client.is_handshaking() && !server.is_handshaking() {
             return Ok(());
         }
     }
-    Err(failed(&"the handshake does not finish"))
+    Err(HandshakeError::Unfinished)
 }
 
 fn deliver(from: &mut Connection, to: &mut Connection) -> Result<(), rustls::Error> {

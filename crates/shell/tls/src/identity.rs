@@ -17,7 +17,7 @@ use x509_parser::prelude::FromDer as _;
 use crate::certificate::Certificate;
 use crate::der::{BIT_STRING, Element, INTEGER, OCTET_STRING, SEQUENCE, element};
 use crate::trust::alternative_names;
-use crate::{ReadFile, Unusable, certificates, contents, in_lines, provider, store, unusable};
+use crate::{ReadFile, Unusable, certificates, contents, in_lines, provider, store};
 
 /// Certificates with their keys. As in Java, the peer gets the first one whose signature scheme it supports.
 #[derive(Clone, Debug)]
@@ -45,7 +45,7 @@ impl Identity {
                 Self::java(&contents(path, read)?, password, key_password.as_deref())
             }
         };
-        identity.map_err(|why| unusable(&store.to_string(), &why))
+        identity.map_err(|error| error.at(&store.to_string()))
     }
 
     /// Reads a PEM certificate chain, leaf first, and its private key, which may be encrypted.
@@ -71,14 +71,11 @@ impl Identity {
         let read = |entry: store::KeyEntry| {
             let key = PrivateKeyDer::Pkcs8(entry.key.into());
             let pair = pair(entry.certificates, key);
-            pair.map(Arc::new).map_err(|why| unusable(&format!("entry {}", entry.alias), &why))
+            pair.map(Arc::new).map_err(|error| error.at(&format!("entry {}", entry.alias)))
         };
         let pairs = entries.into_iter().map(read).collect::<Result<Vec<_>, _>>()?;
         if pairs.is_empty() {
-            return Err(Unusable(
-                "there is no private key in it, only certificates that are trusted: `keytool -list -keystore FILE` shows what it has"
-                    .to_owned(),
-            ));
+            return Err(Unusable::NoKey);
         }
         Ok(Self(Arc::new(CertifiedKeys(pairs))))
     }
@@ -176,21 +173,16 @@ impl ResolvesClientCert for Identity {
 pub(crate) fn private_key(pem: &[u8], password: Option<&str>) -> Result<PrivateKeyDer<'static>, Unusable> {
     const ENCRYPTED: &str = "BEGIN ENCRYPTED PRIVATE KEY";
     let pem = String::from_utf8_lossy(&in_lines(pem)).into_owned();
-    let unreadable =
-        || Unusable("there is no private key in it that can be read (BEGIN PRIVATE KEY)".to_owned());
     if !pem.contains(ENCRYPTED) {
-        return PrivateKeyDer::from_pem_slice(pem.as_bytes()).map_err(|_| unreadable());
+        return PrivateKeyDer::from_pem_slice(pem.as_bytes()).map_err(|_| Unusable::UnreadableKey);
     }
     let Some(password) = password else {
-        return Err(Unusable(
-            "its private key has a password: set ssl.key.password, or have `openssl pkey` write the key without it"
-                .to_owned(),
-        ));
+        return Err(Unusable::MissingKeyPassword);
     };
     // Relabel the `ENCRYPTED PRIVATE KEY` block as `PRIVATE KEY`, so that the PEM parser extracts its bytes for decryption. The parser
     // does not inspect the content.
     let plain = pem.replace("ENCRYPTED PRIVATE KEY", "PRIVATE KEY");
-    let encrypted = PrivateKeyDer::from_pem_slice(plain.as_bytes()).map_err(|_| unreadable())?;
+    let encrypted = PrivateKeyDer::from_pem_slice(plain.as_bytes()).map_err(|_| Unusable::UnreadableKey)?;
     store::decrypted_key(encrypted.secret_der(), password).map(|key| PrivateKeyDer::Pkcs8(key.into()))
 }
 
@@ -200,21 +192,15 @@ fn pair(
     key: PrivateKeyDer<'static>,
 ) -> Result<CertifiedKey, Unusable> {
     let own = certificates.first().and_then(|it| Certificate::read(it));
-    let own = own.ok_or_else(|| Unusable("the first certificate cannot be read".to_owned()))?;
+    let own = own.ok_or(Unusable::InvalidLeafCertificate)?;
     let provider = provider();
     let load = |key| provider.key_provider.load_private_key(key);
     let completed = with_public_key(&key, own.public_key);
     let key =
         load(key).or_else(|error| completed.map_or(Err(error), |key| load(PrivateKeyDer::Pkcs8(key.into()))));
-    let key = key.map_err(|error| {
-        Unusable(format!(
-            "private key: {error}: keys of RSA with 2048 bits and more, of ECDSA on P-256 and P-384, and of Ed25519 can be used. \
-             This makes one, whose certificate clients have to trust or a CA has to sign: keytool -genkeypair -keyalg RSA \
-             -keysize 3072 -alias node -keystore new.p12 -storetype PKCS12 -validity 365 -dname CN=HOST -ext SAN=dns:HOST"
-        ))
-    })?;
+    let key = key.map_err(Unusable::UnsupportedKey)?;
     if key.public_key().is_some_and(|public| *public != *own.public_key) {
-        return Err(Unusable("the first certificate is not that of the private key".to_owned()));
+        return Err(Unusable::KeyMismatch);
     }
     Ok(CertifiedKey::new(certificates, key))
 }

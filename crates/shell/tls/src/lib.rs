@@ -16,6 +16,7 @@ mod cause;
 mod certificate;
 mod client;
 mod der;
+mod error;
 mod export;
 mod handshake;
 mod identity;
@@ -44,16 +45,12 @@ use stream::TlsStream;
 use trust::ClientVerifier;
 
 pub use client::{ClientTerms, Connector};
+pub use error::{HandshakeError, Unusable};
 pub use export::{key_store_as_pem, trust_store_as_pem};
 pub use handshake::try_handshake;
 pub use identity::{Identity, Names, Validity};
 pub use protocols::Protocols;
 pub use trust::Authorities;
-
-/// Why a certificate or its key cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct Unusable(pub String);
 
 /// Reads a file; it need not read more than [`MAX_STORE_BYTES`].
 pub type ReadFile<'a> = &'a dyn Fn(&Path) -> io::Result<Vec<u8>>;
@@ -62,7 +59,7 @@ pub type ReadFile<'a> = &'a dyn Fn(&Path) -> io::Result<Vec<u8>>;
 pub const MAX_STORE_BYTES: u64 = 4 << 20;
 
 fn contents(path: &str, read: ReadFile<'_>) -> Result<Vec<u8>, Unusable> {
-    read(Path::new(path)).map_err(|error| unusable(path, &error))
+    read(Path::new(path)).map_err(|cause| Unusable::Read { path: path.to_owned(), cause })
 }
 
 /// The verifier of client certificates.
@@ -153,15 +150,11 @@ impl TimeProvider for Clock {
     }
 }
 
-fn unusable(what: &str, why: &dyn fmt::Display) -> Unusable {
-    Unusable(format!("{what}: {why}"))
-}
-
 fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, Unusable> {
     let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&in_lines(pem)).collect();
-    let certificates = read.map_err(|error| unusable("certificate", &error))?;
+    let certificates = read.map_err(Unusable::CertificatePem)?;
     if certificates.is_empty() {
-        return Err(Unusable("there is no certificate in it (BEGIN CERTIFICATE)".to_owned()));
+        return Err(Unusable::NoCertificate);
     }
     Ok(certificates)
 }

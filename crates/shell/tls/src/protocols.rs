@@ -32,24 +32,17 @@ impl Protocols {
             DISABLED_VERSIONS.contains(&name) || spoken.iter().any(|(spoken, _)| *spoken == name)
         };
         if let Some(unknown) = versions.iter().find(|name| !is_known(name)) {
-            return Err(Unusable(format!(
-                "ssl.enabled.protocols names {unknown}, which is no version of TLS"
-            )));
+            return Err(Unusable::UnknownVersion { name: unknown.clone() });
         }
         let is_wanted = |name: &str| versions.is_empty() || versions.iter().any(|it| it == name);
         let mut chosen: Vec<_> =
             spoken.iter().filter(|(name, _)| is_wanted(name)).map(|(_, version)| *version).collect();
         if chosen.is_empty() {
-            let names = versions.join(",");
-            return Err(Unusable(format!(
-                "ssl.enabled.protocols is {names}, of which nothing is spoken any more: name TLSv1.2 or TLSv1.3"
-            )));
+            return Err(Unusable::ObsoleteVersions { names: versions.join(",") });
         }
         chosen.retain(|it| provider.cipher_suites.iter().any(|suite| suite.version().version == it.version));
         if chosen.is_empty() {
-            return Err(Unusable(
-                "no suite of ssl.cipher.suites belongs to a version of ssl.enabled.protocols".to_owned(),
-            ));
+            return Err(Unusable::NoSuiteForVersions);
         }
         Ok(Self { versions: chosen, provider: Arc::new(provider) })
     }
@@ -62,12 +55,9 @@ fn name(suite: &SupportedCipherSuite) -> String {
 
 fn chosen(all: &[SupportedCipherSuite], names: &[String]) -> Result<Vec<SupportedCipherSuite>, Unusable> {
     let found = names.iter().map(|wanted| {
-        all.iter().find(|suite| name(suite) == *wanted).copied().ok_or_else(|| {
-            let there: Vec<String> = all.iter().map(name).collect();
-            Unusable(format!(
-                "ssl.cipher.suites names {wanted}, which is not there; there are {}",
-                there.join(", ")
-            ))
+        all.iter().find(|suite| name(suite) == *wanted).copied().ok_or_else(|| Unusable::UnknownSuite {
+            name: wanted.clone(),
+            supported: all.iter().map(name).collect(),
         })
     });
     found.collect()
@@ -81,7 +71,7 @@ mod tests {
         let list = |text: &str| -> Vec<String> {
             text.split(',').filter(|name| !name.is_empty()).map(str::to_owned).collect()
         };
-        let protocols = Protocols::new(&list(versions), &list(suites)).map_err(|error| error.0)?;
+        let protocols = Protocols::new(&list(versions), &list(suites)).map_err(|error| error.to_string())?;
         Ok((protocols.versions.len(), protocols.provider.cipher_suites.len()))
     }
 

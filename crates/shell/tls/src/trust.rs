@@ -27,7 +27,7 @@ use x509_parser::x509::X509Version;
 
 use crate::certificate::Certificate;
 use crate::signatures::ALGORITHMS;
-use crate::{ReadFile, Unusable, certificates, contents, store, unusable};
+use crate::{ReadFile, Unusable, certificates, contents, store};
 use names::CanonicalName;
 use path::Parsed;
 
@@ -78,7 +78,7 @@ impl Authorities {
             Store::PemTexts { certificates, .. } => Self::pem(certificates.as_bytes()),
             Store::Java { path, password, .. } => Self::java(&contents(path, read)?, password.as_deref()),
         };
-        authorities.map_err(|why| unusable(&store.to_string(), &why))
+        authorities.map_err(|error| error.at(&store.to_string()))
     }
 
     /// A trust store of PEM certificates.
@@ -88,7 +88,7 @@ impl Authorities {
     pub fn pem(pem: &[u8]) -> Result<Self, Unusable> {
         let known = certificates(pem)?;
         if known.iter().any(|it| Parsed::read(it).is_err()) {
-            return Err(Unusable("a trusted certificate in it is not valid X.509".to_owned()));
+            return Err(Unusable::InvalidTrustedCertificate);
         }
         Ok(Self::of(known))
     }
@@ -102,11 +102,7 @@ impl Authorities {
         let own = contents.keys.into_iter().filter_map(|entry| entry.certificates.into_iter().next());
         let authorities = Self::of(contents.trusted.into_iter().chain(own).collect());
         if authorities.known.is_empty() {
-            return Err(Unusable(
-                "there is no certificate in it that Java trusts: `keytool -importcert -keystore FILE -alias NAME -file \
-                 CERTIFICATE` adds one"
-                    .to_owned(),
-            ));
+            return Err(Unusable::NoTrustedCertificate);
         }
         Ok(authorities)
     }

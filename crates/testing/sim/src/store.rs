@@ -145,7 +145,7 @@ impl fmt::Debug for StoreClient {
 }
 
 fn failed<T>(cause: &str) -> Result<T, StoreError> {
-    Err(StoreError::Failed(cause.to_owned()))
+    Err(StoreError::Client(cause.into()))
 }
 
 /// Unwinds without the panic hook, which would print a message.

@@ -178,9 +178,10 @@ impl Builder {
         let own = key_store(&text).map_err(|error| invalid(error.0))?;
         let identity = own.map(|store| Identity::load(&store, &read)).transpose();
         let terms = ClientTerms {
-            authorities: Authorities::load(trusted.as_ref(), &read).map_err(|error| invalid(error.0))?,
-            identity: identity.map_err(|error| invalid(error.0))?,
-            protocols: Protocols::new(&[], &[]).map_err(|error| invalid(error.0))?,
+            authorities: Authorities::load(trusted.as_ref(), &read)
+                .map_err(|error| invalid(error.to_string()))?,
+            identity: identity.map_err(|error| invalid(error.to_string()))?,
+            protocols: Protocols::new(&[], &[]).map_err(|error| invalid(error.to_string()))?,
             checks_names: text("ssl.endpoint.identification.algorithm").is_none_or(|it| !it.is_empty()),
         };
         Ok(Connector::rustls_config(&terms).into())

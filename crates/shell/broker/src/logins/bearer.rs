@@ -146,7 +146,8 @@ impl Validator {
                 select2(self.unknown_key.notified(), due).await;
             }
             let fetched = KeySet::fetch(&runtime, endpoint).await;
-            let told = std::mem::replace(&mut failure, fetched.as_ref().err().cloned());
+            // Remember the message, so that the same warning is not logged twice in a row.
+            let told = std::mem::replace(&mut failure, fetched.as_ref().err().map(ToString::to_string));
             match fetched {
                 Ok(keys) if keys != **self.keys.load() => {
                     tracing::info!(listener, keys = keys.count(), "keys of tokens renewed");

@@ -16,7 +16,7 @@ use headwater_metadata::MetadataVersion;
 use headwater_raft::KRaftVersion;
 use headwater_runtime::{Tick, exempt};
 
-use super::error::{DecisionError, QuorumError, SubmitError};
+use super::error::{DecisionError, InternalError, QuorumError, SubmitError};
 use super::operation::PendingOperation;
 use super::records::{self, EncodedBatch};
 use super::replica::Replica;
@@ -204,18 +204,16 @@ impl ActiveController {
         };
         self.controller.set_voters(replica.raft.membership().voters.ids().collect());
         let controller = &self.controller;
-        let decision = exempt(|| decide(controller, &context))
-            .map_err(|panicked| SubmitError::Unexpected(panicked.message))?;
+        let decision = exempt(|| decide(controller, &context)).map_err(InternalError::Panicked)?;
         if let Some(level) = decision.kraft_version {
-            let version = KRaftVersion::from_level(level)
-                .ok_or_else(|| SubmitError::Unexpected(format!("kraft.version {level}")))?;
+            let version = KRaftVersion::from_level(level).ok_or(InternalError::UnknownKRaftVersion(level))?;
             replica.upgrade(version).await?;
             self.controller.set_kraft_version(level);
         }
         let version = self.controller.image().features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
         let now_ms = replica.runtime.wall_clock_ms();
         let batches = records::encode(decision.records, version, decision.atomic, now_ms)
-            .map_err(|error| SubmitError::Unexpected(error.to_string()))?;
+            .map_err(InternalError::Encode)?;
         for batch in batches {
             self.append(replica, batch).await?;
         }
@@ -230,10 +228,10 @@ impl ActiveController {
         let mut next = self.controller.clone();
         let base_offset = replica.end_offset();
         for (offset, record) in (base_offset.0..).map(Offset).zip(&batch.records) {
-            if let Err(error) = next.apply(offset, record) {
-                let why = format!("{} at offset {offset}: {error}", record.name());
-                tracing::error!(why, "cannot apply the controller's records");
-                return Err(SubmitError::Unexpected(why).into());
+            if let Err(cause) = next.apply(offset, record) {
+                let error = InternalError::Apply { record: record.name(), offset, cause: Box::new(cause) };
+                tracing::error!(why = error.to_string(), "cannot apply the controller's records");
+                return Err(error.into());
             }
         }
         replica.propose(batch, next.clone()).await?;

@@ -16,7 +16,7 @@ use headwater_protocol::{ApiKey, Message, Request};
 use headwater_runtime::sync::{Either, lock, mpsc, oneshot, select2, watch};
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
 
-use super::error::SubmitError;
+use super::error::{InternalError, SubmitError};
 use super::quorum_links::send;
 use crate::tls::links::LinkSecurity;
 
@@ -158,7 +158,7 @@ where
             let outcome = match send(link, &self.request, deadline).await {
                 Ok(answer) if is_from_controller(&answer) => Ok(answer),
                 Err(error) if error.kind == LinkErrorKind::UnsupportedVersion => {
-                    Err(SubmitError::Unexpected(error.to_string()))
+                    Err(SubmitError::Unexpected(InternalError::UnsupportedVersion(error)))
                 }
                 Ok(_) | Err(_) => return false,
             };

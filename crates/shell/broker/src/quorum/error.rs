@@ -5,13 +5,15 @@ use std::io;
 use headwater_base::{ErrorCode, Offset};
 use headwater_controller::missing::{self, Missing};
 use headwater_controller::{ApiError, ApplyError};
+use headwater_link::LinkError;
 use headwater_log::LogError;
 use headwater_metadata::ReplayError;
 use headwater_protocol::{EncodeError, FrameError};
 use headwater_raft::control::ControlError;
 use headwater_raft::snapshot::SnapshotError;
-use headwater_raft::{MAX_BATCH_BYTES, QuorumStateError, SnapshotId, StartError};
+use headwater_raft::{LogFailure, MAX_BATCH_BYTES, QuorumStateError, SnapshotId, StartError};
 use headwater_records::{BatchError, RecordsError};
+use headwater_runtime::Panicked;
 
 /// Why the metadata log could not be loaded or the node could not become its leader. Nothing was served.
 #[derive(Debug, thiserror::Error)]
@@ -153,7 +155,7 @@ pub enum EncodeFailure {
 }
 
 /// Why a controller operation failed. It had no effect, unless a variant says otherwise.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum SubmitError {
     /// This node is not the active controller, or stopped being it before the operation was committed. The operation may or may not take
     /// effect.
@@ -163,14 +165,30 @@ pub enum SubmitError {
     #[error("the controller did not get to it in time")]
     TimedOut,
     /// The records could not be appended.
-    #[error("the metadata log took no record: {0}")]
-    Storage(String),
+    #[error("the metadata log took no record: {}", .0.why)]
+    Storage(LogFailure),
     /// `kraft.version` cannot be raised: not every voter has told the leader that it supports the level.
     #[error("Invalid upgrade of kraft.version because not all of the voters support it")]
     VotersNotReady,
-    /// An internal error: the controller panicked while handling the operation, or produced records that cannot be applied.
+    /// An internal error.
     #[error("unexpected: {0}")]
-    Unexpected(String),
+    Unexpected(InternalError),
+}
+
+/// Why a controller operation failed with UNKNOWN_SERVER_ERROR.
+#[derive(Debug, thiserror::Error)]
+pub enum InternalError {
+    #[error("{}", .0.message)]
+    Panicked(Panicked),
+    #[error("kraft.version {0}")]
+    UnknownKRaftVersion(i16),
+    #[error("{0}")]
+    Encode(EncodeFailure),
+    #[error("{record} at offset {offset}: {cause}")]
+    Apply { record: &'static str, offset: Offset, cause: Box<ApplyError> },
+    /// The active controller supports no version of the API that can express the request.
+    #[error("{0}")]
+    UnsupportedVersion(LinkError),
 }
 
 impl SubmitError {
@@ -214,6 +232,12 @@ pub(super) enum DecisionError {
 impl From<SubmitError> for DecisionError {
     fn from(error: SubmitError) -> Self {
         DecisionError::Refused(error)
+    }
+}
+
+impl From<InternalError> for DecisionError {
+    fn from(error: InternalError) -> Self {
+        DecisionError::Refused(SubmitError::Unexpected(error))
     }
 }
 

@@ -162,7 +162,7 @@ impl Replica {
             ProposalError::NotSupported => SubmitError::VotersNotReady,
             ProposalError::Log(failure) => {
                 tracing::error!(error = %failure.why, "metadata append failed");
-                SubmitError::Storage(failure.why)
+                SubmitError::Storage(failure)
             }
         });
         self.carry_out().await?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_security::InvalidRule;
-use headwater_tls::Unusable;
+use headwater_tls::{HandshakeError, Unusable};
 
 /// Why a TLS configuration cannot be loaded.
 #[derive(Debug, thiserror::Error)]
@@ -17,7 +17,7 @@ pub enum TlsError {
 }
 
 /// Why valid certificates may not replace the current ones.
-#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum Incompatible {
     #[error(
         "Keystore entries do not match, existing store contains {before} entries, new store contains {after} entries"
@@ -32,11 +32,11 @@ pub(crate) enum Incompatible {
     )]
     AlternativeNames { before: BTreeSet<String>, after: BTreeSet<String> },
     #[error("nodes with the current stores could not connect to this one: {0}. {CA_ADVICE}")]
-    Inbound(Unusable),
+    Inbound(HandshakeError),
     #[error("this node could not connect to nodes with the current stores: {0}. {CA_ADVICE}")]
-    Outbound(Unusable),
+    Outbound(HandshakeError),
     #[error("nodes with the new stores could not connect to each other: {0}. {CA_ADVICE}")]
-    BetweenRenewed(Unusable),
+    BetweenRenewed(HandshakeError),
 }
 
 const CA_ADVICE: &str = "To change the CA, first add the new one to the trust stores of all nodes";

@@ -89,7 +89,7 @@ fn encryption(loaded: &Loaded) -> Result<ClientTerms> {
         }
     };
     let protocols = Protocols::new(loaded.list("ssl.enabled.protocols"), loaded.list("ssl.cipher.suites"))
-        .map_err(|why| refused(why.0))?;
+        .map_err(|why| refused(why.to_string()))?;
     Ok(ClientTerms {
         authorities: authorities(loaded)?,
         identity: identity(loaded)?,
@@ -101,13 +101,13 @@ fn encryption(loaded: &Loaded) -> Result<ClientTerms> {
 fn authorities(loaded: &Loaded) -> Result<Authorities> {
     let store =
         trust_store(&|key| loaded.text(key).map(str::to_owned)).map_err(|ConfigError(why)| refused(why))?;
-    Authorities::load(store.as_ref(), &read).map_err(|why| refused(why.0))
+    Authorities::load(store.as_ref(), &read).map_err(|why| refused(why.to_string()))
 }
 
 fn identity(loaded: &Loaded) -> Result<Option<Identity>> {
     let store =
         key_store(&|key| loaded.text(key).map(str::to_owned)).map_err(|ConfigError(why)| refused(why))?;
-    store.map(|store| Identity::load(&store, &read).map_err(|why| refused(why.0))).transpose()
+    store.map(|store| Identity::load(&store, &read).map_err(|why| refused(why.to_string()))).transpose()
 }
 
 fn read(path: &Path) -> std::io::Result<Vec<u8>> {

@@ -54,15 +54,14 @@ impl DirectoryStore {
         let path = format!("{}{key}", self.prefix);
         let work = move || {
             if path.starts_with('/') || path.split('/').any(|name| name == "..") {
-                return Err(StoreError::Failed(format!("{path} is outside the store's directory")));
+                return Err(StoreError::OutsideDirectory { path });
             }
-            let failed = |error: io::Error| StoreError::Failed(error.to_string());
-            let result = operation(&*runtime.disk(&root).map_err(failed)?, &path);
+            let result = operation(&*runtime.disk(&root).map_err(StoreError::Io)?, &path);
             // Check that the store's root directory still exists, so that its loss is not reported as a missing object.
-            runtime.disk(&root).map_err(failed)?;
+            runtime.disk(&root).map_err(StoreError::Io)?;
             result.map_err(|error| match error.kind() {
                 ErrorKind::NotFound => StoreError::NotFound,
-                _ => failed(error),
+                _ => StoreError::Io(error),
             })
         };
         Box::pin(async move { threads.run(work).await })

@@ -2,24 +2,35 @@
 
 mod directory;
 
+use std::error::Error;
 use std::fmt::Debug;
+use std::io;
 use std::ops::Range;
 
 pub use directory::DirectoryStore;
-use headwater_runtime::LocalBoxFuture;
+use headwater_runtime::{LocalBoxFuture, Panicked};
 
 /// The maximum size of an object that is downloaded whole instead of by byte range. Only manifests and indexes are downloaded that way.
 pub const MAX_WHOLE_BYTES: u64 = 256 << 20;
 
 /// Why a request failed. A failed write or deletion may still take effect.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     #[error("the object does not exist")]
     NotFound,
     #[error("the store did not respond in time")]
     TimedOut,
     #[error("{0}")]
-    Failed(String),
+    Io(io::Error),
+    #[error("{path} is outside the store's directory")]
+    OutsideDirectory { path: String },
+    #[error("the response is larger than {limit} bytes")]
+    ResponseTooLarge { limit: usize },
+    #[error("the store panicked: {}", .0.message)]
+    Panicked(Panicked),
+    /// An error of the client library that an [`ObjectStore`] in another crate uses.
+    #[error("{0}")]
+    Client(Box<dyn Error + Send + Sync>),
 }
 
 /// The future for the result of an object store request. Polling it must not block, and dropping it abandons the request.

@@ -85,9 +85,9 @@ fn a_session_is_not_resumed_after_a_certificate_has_expired() {
             Arc::make_mut(&mut connector.config).resumption = rustls::client::Resumption::default();
         }
         let acceptor = Acceptor::with_clock(clock.clone(), &identity(NODE), &terms.protocols, clients);
-        assert_eq!(try_handshake(&connector, "localhost", &acceptor), Ok(()));
+        try_handshake(&connector, "localhost", &acceptor).expect(version);
         clock.0.fetch_add(120_000, Ordering::Relaxed);
         let refusal = try_handshake(&connector, "localhost", &acceptor).expect_err(version);
-        assert!(refusal.0.contains("expired"), "{refusal}");
+        assert!(refusal.to_string().contains("expired"), "{refusal}");
     }
 }

@@ -11,7 +11,7 @@ const LOCKED_BY_3DES: &str = include_str!("../../testdata/stores/locked-3des.pem
 fn of(chain: &str, key: &str, password: Option<&str>) -> Result<Vec<String>, String> {
     Identity::pem(chain.as_bytes(), key.as_bytes(), password)
         .map(|it| it.names().into_iter().map(|it| it.subject).collect())
-        .map_err(|why| why.0)
+        .map_err(|why| why.to_string())
 }
 
 #[test]

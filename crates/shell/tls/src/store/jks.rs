@@ -10,7 +10,7 @@
 use rustls::pki_types::CertificateDer;
 use sha1::{Digest as _, Sha1};
 
-use super::{Contents, KeyEntry, wrong_password};
+use super::{Contents, KeyEntry};
 use crate::Unusable;
 use crate::der::{Element, OCTET_STRING, SEQUENCE};
 
@@ -23,26 +23,25 @@ pub(super) fn read(
     password: Option<&str>,
     key_password: Option<&str>,
 ) -> Result<Contents, Unusable> {
-    let damaged = || Unusable("it is a JKS that is damaged".to_owned());
     let (content, digest) = bytes
         .len()
         .checked_sub(DIGEST_BYTES)
         .and_then(|at| bytes.split_at_checked(at))
-        .ok_or_else(damaged)?;
+        .ok_or(Unusable::CorruptJks)?;
     if let Some(password) = password {
         let expected =
             Sha1::new().chain_update(utf16(password)).chain_update("Mighty Aphrodite").chain_update(content);
         if expected.finalize()[..] != *digest {
-            return Err(wrong_password("key store"));
+            return Err(Unusable::WrongPassword.at("key store"));
         }
     }
     let mut reader = Reader(content);
-    let mut contents = entries(&mut reader).ok_or_else(damaged)?;
+    let mut contents = entries(&mut reader).ok_or(Unusable::CorruptJks)?;
     for entry in &mut contents.keys {
         entry.key = match key_password {
             None => Vec::new(),
             Some(password) => unprotected(&entry.key, password)
-                .ok_or_else(|| wrong_password(&format!("private key {}", entry.alias)))?,
+                .ok_or_else(|| Unusable::WrongPassword.at(&format!("private key {}", entry.alias)))?,
         };
     }
     Ok(contents)

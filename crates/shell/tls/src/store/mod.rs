@@ -6,7 +6,7 @@ mod pkcs12;
 
 use rustls::pki_types::CertificateDer;
 
-use crate::{Unusable, unusable};
+use crate::Unusable;
 
 pub(crate) use pkcs12::decrypted_key;
 
@@ -44,19 +44,13 @@ pub(crate) fn read(
     password: Option<&str>,
     key_password: Option<&str>,
 ) -> Result<Contents, Unusable> {
-    let refused = |why: &str| Err(Unusable(why.to_owned()));
     match bytes {
-        [] => refused("it is empty"),
+        [] => Err(Unusable::EmptyStore),
         _ if bytes.starts_with(&JKS) => jks::read(bytes, password, key_password),
         [0x30, ..] => pkcs12::read(bytes, password, key_password),
-        _ if bytes.starts_with(&JCEKS) => refused(
-            "it is a JCEKS, which cannot be read here: `keytool -importkeystore -srckeystore FILE -srcstoretype JCEKS \
-             -destkeystore NEW -deststoretype PKCS12` makes a PKCS12 of it",
-        ),
-        _ if bytes.windows(10).any(|it| it == b"-----BEGIN") => {
-            refused("it is in PEM: set its type to PEM, and no password of a store")
-        }
-        _ => refused("it is neither a JKS nor a PKCS12"),
+        _ if bytes.starts_with(&JCEKS) => Err(Unusable::Jceks),
+        _ if bytes.windows(10).any(|it| it == b"-----BEGIN") => Err(Unusable::UnexpectedPem),
+        _ => Err(Unusable::UnknownFormat),
     }
 }
 
@@ -69,12 +63,6 @@ enum Failed {
     Damaged,
     /// The algorithm with this OID is not supported.
     Cipher(String),
-}
-
-/// Builds the error for a key store, or the part of it named by `what`, that cannot be opened because the password is wrong or the file
-/// is damaged.
-fn wrong_password(what: &str) -> Unusable {
-    unusable(what, &"its password is wrong, or the file is damaged")
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@
 use rustls::pki_types::CertificateDer;
 
 use super::password::{Password, object, part};
-use super::{Contents, Failed, KeyEntry, wrong_password};
+use super::{Contents, Failed, KeyEntry};
 use crate::Unusable;
 use crate::certificate::Certificate;
 use crate::der::{INTEGER, OCTET_STRING, SEQUENCE, SET};
@@ -34,14 +34,14 @@ pub(super) fn read(
         None => Safes::read(bytes, None),
         Some(password) => try_password_encodings(password, |password| Safes::read(bytes, Some(password))),
     };
-    let safes = safes.map_err(|failed| failed.told("key store"))?;
+    let safes = safes.map_err(|failed| failed.at("key store"))?;
     if safes.were_skipped && !safes.certificates.iter().any(|(it, _)| it.is_trusted) {
-        return Err(Unusable("it is a PKCS12, of which nothing can be read without its password".to_owned()));
+        return Err(Unusable::MissingStorePassword);
     }
     let entry = |(index, (attributes, key)): (usize, &(Attributes, Key))| {
         let alias = attributes.name.clone().unwrap_or_else(|| index.to_string());
         let opened = key_password.map_or(Ok(Vec::new()), |password| key.opened(password));
-        let key = opened.map_err(|failed| failed.told(&format!("private key {alias}")))?;
+        let key = opened.map_err(|failed| failed.at(&format!("private key {alias}")))?;
         Ok(KeyEntry { alias, key, certificates: safes.chain(attributes) })
     };
     let keys = safes.keys.iter().enumerate().map(entry).collect::<Result<_, _>>()?;
@@ -52,7 +52,7 @@ pub(super) fn read(
 
 /// Decrypts a standalone private key (`EncryptedPrivateKeyInfo`).
 pub(crate) fn decrypted_key(encrypted: &[u8], password: &str) -> Result<Vec<u8>, Unusable> {
-    Key::Encrypted(encrypted.to_vec()).opened(password).map_err(|failed| failed.told("private key"))
+    Key::Encrypted(encrypted.to_vec()).opened(password).map_err(|failed| failed.at("private key"))
 }
 
 /// Tries each encoding of a password, and returns the first result other than "wrong password".
@@ -203,15 +203,13 @@ impl Safes {
 }
 
 impl Failed {
-    /// The error message for the user.
-    fn told(&self, what: &str) -> Unusable {
-        match self {
-            Self::Password => wrong_password(what),
-            Self::Damaged => Unusable(format!("{what}: it is a PKCS12 or a key that is damaged")),
-            Self::Cipher(name) => Unusable(format!(
-                "{what}: it is encrypted by {name}, which is not there: `keytool -importkeystore -srckeystore FILE -destkeystore \
-                 NEW -deststoretype PKCS12` writes a store anew, and `openssl pkcs8 -topk8 -in FILE -out NEW` a key in PEM"
-            )),
-        }
+    /// The error for the store or key that `location` names.
+    fn at(self, location: &str) -> Unusable {
+        let cause = match self {
+            Self::Password => Unusable::WrongPassword,
+            Self::Damaged => Unusable::CorruptPkcs12,
+            Self::Cipher(name) => Unusable::UnsupportedCipher { name },
+        };
+        cause.at(location)
     }
 }

@@ -10,7 +10,7 @@ fn store(name: &str) -> Vec<u8> {
 }
 
 fn shown(name: &str, password: &str, key_password: Option<&str>) -> Result<Vec<String>, String> {
-    let identity = Identity::java(&store(name), password, key_password).map_err(|why| why.0)?;
+    let identity = Identity::java(&store(name), password, key_password).map_err(|why| why.to_string())?;
     Ok(identity.names().into_iter().map(|it| it.subject).collect())
 }
 
@@ -47,7 +47,8 @@ fn a_trust_store_has_what_java_trusts() {
 
 #[test]
 fn unreadable_stores_report_the_reason() {
-    let trusted = |bytes: &[u8], password| Authorities::java(bytes, password).expect_err("refused").0;
+    let trusted =
+        |bytes: &[u8], password| Authorities::java(bytes, password).expect_err("refused").to_string();
     for (said, why) in [
         (shown("keytool.jks", "wrong", None).expect_err("refused"), "key store: its password is wrong"),
         (shown("keytool.p12", "wrong", None).expect_err("refused"), "key store: its password is wrong"),
@@ -88,7 +89,7 @@ fn stores_are_converted_to_pem_that_plain_rustls_reads() {
         let key = PrivateKeyDer::from_pem_slice(pem.as_bytes()).expect(name);
         let chain = crate::certificates(pem.as_bytes()).expect(name);
         rustls::sign::CertifiedKey::from_der(chain, key, &crate::provider()).expect(name);
-        assert_eq!(crate::key_store_as_pem(pem.as_bytes(), None), Ok(pem));
+        assert_eq!(crate::key_store_as_pem(pem.as_bytes(), None).expect(name), pem);
         assert!(crate::key_store_as_pem(&store(name), Some("wrong")).is_err());
     }
     assert!(crate::key_store_as_pem(&store("several.jks"), Some("store-secret")).is_err());

@@ -312,7 +312,7 @@ fn a_new_certificate_name_is_rejected_unless_allowed() {
         let after = of_listener(&broker.runtime, &config, "TLS").expect("usable").expect("encrypted");
         let why = before.check_next(&after).expect_err("another name").to_string();
         assert!(why.contains("DistinguishedName does not match: existing=CN=localhost"), "{why}");
-        assert_eq!(before.check_next(&before), Ok(()));
+        before.check_next(&before).expect("the same certificate");
     });
 }
 

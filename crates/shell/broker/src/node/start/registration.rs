@@ -134,7 +134,7 @@ async fn register(
                 // controller is on another node: an operator may fix the cause there, and Kafka's brokers retry too.
                 (is_remote || code == ErrorCode::DuplicateBrokerRegistration, why)
             }
-            Err(error) => (is_remote || error == SubmitError::TimedOut, error.to_string()),
+            Err(error) => (is_remote || matches!(error, SubmitError::TimedOut), error.to_string()),
         };
         match refusal {
             (true, why) if broker.runtime.now() < deadline => {

@@ -225,7 +225,7 @@ fn without_a_leader_describe_returns_none_and_operations_fail() {
         let mut quorum = start_on(&runtime, config(), PublishedImages::default());
         assert!(quorum.handle.describe().await.is_none());
         let refused = quorum.handle.submit(registration(5)).await;
-        assert_eq!(refused.err(), Some(SubmitError::NotController));
+        assert!(matches!(refused, Err(SubmitError::NotController)), "{refused:?}");
         quorum.activated().await.expect("starts");
         assert_eq!(quorum.handle.describe().await.expect("it leads").epoch, LeaderEpoch(1));
         register(&quorum.handle, 5).await;
@@ -406,11 +406,11 @@ fn a_failed_sync_ends_the_driver() {
             error: ErrorKind::Other,
         });
         let answer = set_config(&quorum.handle, "log.retention.ms", "1000").await;
-        assert_eq!(answer, Err(SubmitError::NotController));
+        assert!(matches!(answer, Err(SubmitError::NotController)), "{answer:?}");
         let ended = quorum.task.await.expect("ended");
         assert!(matches!(ended, Err(QuorumError::Storage(_))), "{ended:?}");
         let answer = set_config(&quorum.handle, "log.retention.ms", "1000").await;
-        assert_eq!(answer, Err(SubmitError::NotController));
+        assert!(matches!(answer, Err(SubmitError::NotController)), "{answer:?}");
     });
 }
 
