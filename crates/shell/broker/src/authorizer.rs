@@ -16,6 +16,9 @@ use crate::audit::AuditLog;
 use crate::machine::refusals::{DeniedAccess, Refusals};
 use crate::quorum::QuorumHandle;
 
+/// Starts each line of the report of denied requests that suggests a command. `headwater why` completes these commands.
+pub const ADVICE_LABEL: &str = "  To allow it: ";
+
 /// The authorization policy.
 #[derive(Clone, Debug)]
 pub enum Authorizer {
@@ -263,7 +266,7 @@ impl NodeRules {
         for (denied_access, refusal) in refusals.latest() {
             let frequency = refusal.frequency(now_ms);
             let line = format!(
-                "{} from {} may not {} {}: {}\n  {frequency}\n  To allow it: {}\n\n",
+                "{} from {} may not {} {}: {}\n  {frequency}\n{ADVICE_LABEL}{}\n\n",
                 denied_access.principal.escape_debug(),
                 denied_access.host,
                 denied_access.operation,

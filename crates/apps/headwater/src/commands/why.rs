@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use headwater_broker::authorizer::ADVICE_LABEL;
 use serde_json::{Value, json};
 
 use super::arguments::NodeArgument;
@@ -40,10 +41,6 @@ pub enum WhyCommand {
 
 /// The timeout for the node's response.
 const TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The prefix of the lines in a node's report of denied requests that suggest a `kafka-acls` command. The node omits the bootstrap server
-/// from that command.
-const ADVICE: &str = "  To allow it: kafka-acls ";
 
 pub fn run(arguments: &WhyArguments) -> Result<ExitCode, Failure> {
     let WhyCommand::Denied { node, metrics, format } = &arguments.command;
@@ -112,8 +109,12 @@ fn report(node: &Running) -> Result<String, Failure> {
 fn with_whole_commands(report: &str, program: &str, address: Option<&str>) -> String {
     let tool = format!("{program} kafka-acls --bootstrap-server {}", address.unwrap_or("HOST:PORT"));
     let complete = |line: &str| {
-        let Some(options) = line.strip_prefix(ADVICE) else { return format!("{line}\n") };
-        let mut text = format!("  To allow it: {tool} {options}\n");
+        let Some(options) =
+            line.strip_prefix(ADVICE_LABEL).and_then(|command| command.strip_prefix("kafka-acls "))
+        else {
+            return format!("{line}\n");
+        };
+        let mut text = format!("{ADVICE_LABEL}{tool} {options}\n");
         let describes = options.split_once(" --operation Describe --topic ");
         // Ignore `--operation Describe --topic` if it occurs inside a quoted name.
         if let Some((add, topic)) = describes.filter(|(add, _)| {
