@@ -161,7 +161,8 @@ impl HttpApi {
         match (source.record.is_tombstone(), self.settings.on_null) {
             (true, OnNull::Ignore) => Ok(None),
             (true, OnNull::Log) => {
-                self.warn_skipped(source, "It is a tombstone.");
+                // One warning for the topic, so that tombstones do not displace the warnings about refused records.
+                self.context.warn(format!("Tombstones of {} are skipped.", source.partition.topic));
                 Ok(None)
             }
             (true, OnNull::Fail) => {
