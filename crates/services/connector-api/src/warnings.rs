@@ -18,7 +18,7 @@ pub(crate) struct Warnings {
     /// The warnings in the task's status, in one queue per [`Kind`], so that other warnings never displace one about missing data.
     shown: [VecDeque<String>; 2],
     remembered: VecDeque<String>,
-    /// The number of warnings at the end of `remembered` that have not been logged yet.
+    /// The number of warnings that have not been logged yet. The latest of them are at the end of `remembered`.
     unlogged: usize,
     displaced: u64,
 }
@@ -38,7 +38,7 @@ impl Warnings {
             self.remembered.pop_front();
         }
         self.remembered.push_back(message);
-        self.unlogged = MAX_REMEMBERED.min(self.unlogged + 1);
+        self.unlogged += 1;
     }
 
     pub(crate) fn shown(&self) -> Vec<String> {
@@ -48,14 +48,27 @@ impl Warnings {
     }
 
     pub(crate) fn take_unlogged(&mut self) -> Vec<String> {
-        let first = self.remembered.len() - std::mem::take(&mut self.unlogged);
-        self.remembered.range(first..).cloned().collect()
+        let unlogged = std::mem::take(&mut self.unlogged);
+        let omitted = unlogged.saturating_sub(self.remembered.len());
+        let summary =
+            (omitted > 0).then(|| format!("Warnings omitted because too many occurred at once: {omitted}."));
+        let first = self.remembered.len().saturating_sub(unlogged);
+        summary.into_iter().chain(self.remembered.range(first..).cloned()).collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use crate::{Context, FileAccess};
+
+    #[test]
+    fn the_log_counts_the_warnings_that_it_omits() {
+        let context = Context::new("c", 0, FileAccess::Unrestricted);
+        (0..1030).for_each(|number| context.warn(number.to_string()));
+        let logged = context.take_unlogged_warnings();
+        assert_eq!(logged[..2], ["Warnings omitted because too many occurred at once: 6.", "6"]);
+        assert_eq!(logged.len(), 1025);
+    }
 
     #[test]
     fn a_full_status_keeps_gaps_and_the_latest_warnings_and_each_is_logged_once() {
