@@ -16,6 +16,8 @@ pub enum Unusable {
     Read { path: String, cause: io::Error },
     #[error("certificate: {0}")]
     CertificatePem(pem::Error),
+    #[error("certificate: a BEGIN or END line of the PEM text is missing or malformed")]
+    PemBoundary,
     #[error("its password is wrong, or the file is damaged")]
     WrongPassword,
     #[error("it is empty")]
@@ -109,6 +111,20 @@ mod tests {
     use std::error::Error as _;
 
     use super::*;
+
+    #[test]
+    fn a_malformed_pem_boundary_does_not_reveal_the_private_key() {
+        for pem in [
+            "-----BEGIN PRIVATE KEY---- c2VjcmV0 -----END PRIVATE KEY-----",
+            "-----BEGIN PRIVATE KEY c2VjcmV0\n",
+        ] {
+            let error = crate::certificates(pem.as_bytes()).expect_err(pem);
+            assert_eq!(
+                error.to_string(),
+                "certificate: a BEGIN or END line of the PEM text is missing or malformed"
+            );
+        }
+    }
 
     #[test]
     fn a_read_error_keeps_its_cause_and_prints_it_once() {

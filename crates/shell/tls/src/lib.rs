@@ -36,7 +36,7 @@ use headwater_link::Encrypted;
 use headwater_runtime::{Runtime, Stream};
 use rustls::ServerConfig;
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::{NoServerSessionStorage, ServerConnection, WebPkiClientVerifier};
 use rustls::time_provider::{DefaultTimeProvider, TimeProvider};
@@ -152,7 +152,13 @@ impl TimeProvider for Clock {
 
 fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, Unusable> {
     let read: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&in_lines(pem)).collect();
-    let certificates = read.map_err(Unusable::CertificatePem)?;
+    let certificates = read.map_err(|error| match error {
+        // These errors hold the malformed line, which can include a private key from the same PEM text.
+        pem::Error::IllegalSectionStart { .. } | pem::Error::MissingSectionEnd { .. } => {
+            Unusable::PemBoundary
+        }
+        other => Unusable::CertificatePem(other),
+    })?;
     if certificates.is_empty() {
         return Err(Unusable::NoCertificate);
     }
