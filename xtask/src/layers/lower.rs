@@ -197,7 +197,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/shell/client",
-        ours: &["base", "macros", "protocol", "records", "login", "runtime", "link", "tls", "oauth"],
+        ours: &["java", "base", "macros", "protocol", "records", "login", "runtime", "link", "tls", "oauth"],
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     Row { folder: "crates/shell/health", ours: &["base", "client"], others: &["futures-util"] },

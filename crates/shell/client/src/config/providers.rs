@@ -14,6 +14,7 @@ use std::path::{Component, Path, PathBuf};
 use headwater_base::config::ConfigError;
 use headwater_base::config::node::definitions;
 use headwater_base::properties;
+use headwater_java::regex::{Ascii, translate};
 use headwater_runtime::{read_file, read_variable};
 use regex::Regex;
 
@@ -100,7 +101,7 @@ fn load(texts: &BTreeMap<String, String>) -> Result<BTreeMap<&str, Provider>, Co
             Some("FileConfigProvider") => Provider::File(allowed()?),
             Some("DirectoryConfigProvider") => Provider::Directory(allowed()?),
             Some("EnvVarConfigProvider") => {
-                let pattern = set("param.allowlist.pattern").unwrap_or(".*");
+                let pattern = translate(set("param.allowlist.pattern").unwrap_or(".*"), Ascii::Nothing);
                 let names = Regex::new(&format!(r"\A(?:{pattern})\z"));
                 Provider::Environment(names.map_err(|error| {
                     ConfigError(format!("{KEY}.{name}.param.allowlist.pattern cannot be used: {error}"))
@@ -321,6 +322,20 @@ mod tests {
                 unresolved[0].to_string(),
                 format!("{name}: ${{env:HEADWATER_IS_NOT_SET}} names nothing that is there or may be read")
             );
+        }
+    }
+
+    #[test]
+    fn the_allowlist_has_the_regex_syntax_of_java() {
+        let class = format!("{PACKAGE}EnvVarConfigProvider");
+        for (pattern, is_allowed) in [(r"\QPATH\E", true), ("[A-Z]{4}+", true), ("[A-Z]{2}+", false)] {
+            let providers = crate::config::properties([
+                (KEY, "env"),
+                ("config.providers.env.class", class.as_str()),
+                ("config.providers.env.param.allowlist.pattern", pattern),
+            ]);
+            let (_, unresolved) = resolve_value(&providers, "client.id", "${env:PATH}").expect(pattern);
+            assert_eq!(unresolved.is_empty(), is_allowed, "{pattern}");
         }
     }
 
