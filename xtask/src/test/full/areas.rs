@@ -427,6 +427,7 @@ pub(super) const AREAS: &[Area] = &[
                 "quota",
                 "schema",
                 "subjects",
+                "csv",
                 "client",
                 "broker",
             ],
