@@ -22,18 +22,12 @@ pub(crate) struct Rows {
 /// If a file looks like CSV, returns the characters among which its delimiter is to be detected. A file that `|` delimits does not count,
 /// because log files often have that character in every line.
 pub(crate) fn table_delimiters(text: &str) -> Option<&'static [char]> {
-    let has_mostly_bars = |line| most_frequent_delimiter(line, DELIMITERS) == '|';
+    let mut first_data_lines =
+        text.split(['\r', '\n']).filter(|line| !line.trim().is_empty()).skip(1).take(2);
     match consistent_delimiter(text, DELIMITERS) {
         Some('|') => None,
         Some(_) => Some(DELIMITERS),
-        None if text
-            .split(['\r', '\n'])
-            .filter(|line| !line.trim().is_empty())
-            .take(2)
-            .all(has_mostly_bars) =>
-        {
-            None
-        }
+        None if first_data_lines.any(|line| line.contains('|')) => None,
         // The header may have more `|` in its column names than it has delimiters.
         None => consistent_delimiter(text, SPREADSHEET_DELIMITERS).map(|_| SPREADSHEET_DELIMITERS),
     }
@@ -140,6 +134,8 @@ mod tests {
         assert_eq!(value.as_deref(), Some(&br#"{"id":"1","a|b|c":"x"}"#[..]));
         assert!(!is_table("12:00:00,1|INFO|up\n12:00:01,2|INFO|down\n"));
         assert!(!is_table("12:00:00,1|INFO|up\n12:00:01,2|WARN|disk|full\n"));
+        assert!(!is_table("id|Name, first|city\n1|Doe, J|Rome\n2|Roe, K\n"));
+        assert!(!is_table("id|Name, first|city\n2|Roe, K\n1|Doe, J|Rome\n"));
     }
 
     #[test]
