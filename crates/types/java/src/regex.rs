@@ -62,10 +62,14 @@ fn bounded_quantifiers_as_greedy(pattern: &str) -> String {
                 result.extend(characters.next_if_eq(&']'));
             }
             ']' => class_depth = class_depth.saturating_sub(1),
-            '?' | '{' if class_depth == 0 => {
+            _ if class_depth > 0 => {}
+            // The `?` of `(?:` and `(?i)` is not a quantifier.
+            '(' => result.extend(characters.next_if_eq(&'?')),
+            '?' | '{' => {
                 if character == '{' {
                     result.extend(from_fn(|| characters.next_if(|next| matches!(next, '0'..='9' | ','))));
-                    result.extend(characters.next_if_eq(&'}'));
+                    let Some(brace) = characters.next_if_eq(&'}') else { continue };
+                    result.push(brace);
                 }
                 characters.next_if_eq(&'+');
             }
@@ -135,6 +139,14 @@ mod tests {
         for unchanged in [r"a++b*+", r"\?+\}+}+", r"\p{L}+\x{41}+", r"[?+][^]?+][[a]?+][\]?+]", r"(a?)+"] {
             assert_eq!(translate(unchanged, Ascii::Nothing), unchanged);
         }
+    }
+
+    #[test]
+    fn a_plus_that_follows_no_quantifier_is_kept() {
+        for invalid in ["(?+:1)", "a{+2}", "a{1+,2}"] {
+            assert_eq!(translate(invalid, Ascii::Nothing), invalid);
+        }
+        assert_eq!(translate(r"\(?+[(]?+", Ascii::Nothing), r"\(?[(]?");
     }
 
     #[test]
