@@ -66,7 +66,7 @@ impl SourceConnector for HttpSource {
                 Some(stored) => position(stored)?,
                 None => Position::at(settings.initial_offset.clone()),
             };
-            let offset = position.loggable_offset(&settings.mode);
+            let offset = position.loggable_offset(&settings.mode, &settings.initial_offset);
             tracing::info!(entity = name, offset, resumed = stored.is_some(), "polling the API");
             Ok(Entity {
                 name: name.clone(),

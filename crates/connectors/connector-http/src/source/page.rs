@@ -25,9 +25,11 @@ impl Position {
         Self { offset, ..Self::default() }
     }
 
-    /// The offset for a log line. A cursor other than a page number is hidden, because it can be a session token or a signed URL.
-    pub(super) fn loggable_offset(&self, mode: &Mode) -> &str {
+    /// The offset for a log line. A cursor other than a page number is hidden, because it can be a session token or a signed URL. So is
+    /// the initial offset, because a config provider may have supplied it.
+    pub(super) fn loggable_offset(&self, mode: &Mode, initial_offset: &str) -> &str {
         match mode {
+            _ if self.offset == initial_offset => "[initial]",
             Mode::Cursor(_) if !self.offset.is_empty() && self.offset.parse::<u32>().is_err() => "[hidden]",
             _ => &self.offset,
         }

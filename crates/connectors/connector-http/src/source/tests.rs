@@ -172,7 +172,8 @@ fn an_opaque_cursor_is_not_logged() {
         (&cursor, "12", "12"),
         (&cursor, "", ""),
         (&chaining, "order-7", "order-7"),
+        (&chaining, "token", "[initial]"),
     ] {
-        assert_eq!(Position::at(offset.to_owned()).loggable_offset(mode), logged);
+        assert_eq!(Position::at(offset.to_owned()).loggable_offset(mode, "token"), logged);
     }
 }
