@@ -73,16 +73,12 @@ impl Destination for Invoker {
         error: &ConnectError,
         put: &mut PutContext,
     ) -> Result<()> {
-        let SinkRecord { partition, offset, .. } = record;
         match self.on_error {
             OnError::Fail => return put.report(index, error.message()),
             // Always report a record that cannot be serialized, because `behavior.on.error` applies only to failures of the Lambda
             // function.
             _ if event_json(record).is_err() => return put.report(index, error.message()),
-            OnError::Log => self.context.warn(format!(
-                "The record at offset {offset} of {}-{} was skipped. {error}",
-                partition.topic, partition.index
-            )),
+            OnError::Log => self.context.warn_of_skipped_record(record, &error.to_string()),
             OnError::Ignore => {}
         }
         self.context.add_to_gauge("skipped_records", 1);

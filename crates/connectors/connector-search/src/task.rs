@@ -129,17 +129,14 @@ impl Task {
         on_error: OnError,
         counter: &'static str,
         position: usize,
-        SinkRecord { partition, offset, .. }: &SinkRecord,
+        record: &SinkRecord,
         why: &str,
         put: &mut PutContext,
     ) -> Result<()> {
         self.context.add_to_gauge(counter, 1);
         match on_error {
             OnError::Ignore => {}
-            OnError::Warn => self.context.warn(format!(
-                "The record at offset {offset} of {}-{} was skipped. {why}",
-                partition.topic, partition.index
-            )),
+            OnError::Warn => self.context.warn_of_skipped_record(record, why),
             OnError::Report => put.report(position, why)?,
         }
         Ok(())

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use headwater_connect_data::{ConnectError, Result};
 
 use crate::files::FileAccess;
+use crate::sink::SinkRecord;
 use crate::warnings::{Kind, Warnings};
 
 /// How far a long job, such as a snapshot, has come.
@@ -113,6 +114,13 @@ impl Context {
     /// displace them.
     pub fn warn_of_gap(&self, message: impl Into<String>) {
         self.warnings().add(Kind::Gap, message.into());
+    }
+
+    /// Warns that a sink has skipped `record`, and names its topic, partition and offset. These warnings never displace other ones.
+    pub fn warn_of_skipped_record(&self, record: &SinkRecord, reason: &str) {
+        let (offset, topic, partition) = (record.offset, &record.partition.topic, record.partition.index);
+        let message = format!("The record at offset {offset} of {topic}-{partition} was skipped. {reason}");
+        self.warnings().add(Kind::SkippedRecord, message);
     }
 
     /// Takes the connector's warnings since the last call, for the worker to log. Includes warnings that did not fit into the status.

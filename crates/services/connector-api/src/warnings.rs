@@ -6,60 +6,88 @@ use std::collections::VecDeque;
 const MAX_SHOWN: usize = 20;
 /// The number of recent warnings that are remembered in order to suppress duplicates.
 const MAX_REMEMBERED: usize = 1024;
+/// The maximum number of warnings of each kind that wait to be logged.
+const MAX_UNLOGGED: usize = 1024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Gap,
     Other,
+    /// Never suppressed as a duplicate, because a recreated topic has different records at the same offsets.
+    SkippedRecord,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct Warnings {
-    /// The warnings in the task's status, in one queue per [`Kind`], so that other warnings never displace one about missing data.
-    shown: [VecDeque<String>; 2],
+    shown: Latest<MAX_SHOWN>,
+    unlogged: Latest<MAX_UNLOGGED>,
     remembered: VecDeque<String>,
-    /// The number of warnings that have not been logged yet. The latest of them are at the end of `remembered`.
-    unlogged: usize,
+}
+
+/// The last `MAX` warnings of each [`Kind`]. A warning displaces only older ones of its own kind.
+#[derive(Debug, Default)]
+struct Latest<const MAX: usize> {
+    by_kind: [VecDeque<String>; 3],
     displaced: u64,
+}
+
+impl<const MAX: usize> Latest<MAX> {
+    fn push(&mut self, kind: Kind, message: String) {
+        let queue = &mut self.by_kind[kind as usize];
+        if queue.len() == MAX {
+            queue.pop_front();
+            self.displaced += 1;
+        }
+        queue.push_back(message);
+    }
 }
 
 impl Warnings {
     pub(crate) fn add(&mut self, kind: Kind, message: String) {
-        let shown = &mut self.shown[kind as usize];
-        if shown.contains(&message) || self.remembered.contains(&message) {
-            return;
+        if kind != Kind::SkippedRecord {
+            if self.shown.by_kind[kind as usize].contains(&message) || self.remembered.contains(&message) {
+                return;
+            }
+            if self.remembered.len() == MAX_REMEMBERED {
+                self.remembered.pop_front();
+            }
+            self.remembered.push_back(message.clone());
         }
-        if shown.len() == MAX_SHOWN {
-            shown.pop_front();
-            self.displaced += 1;
-        }
-        shown.push_back(message.clone());
-        if self.remembered.len() == MAX_REMEMBERED {
-            self.remembered.pop_front();
-        }
-        self.remembered.push_back(message);
-        self.unlogged += 1;
+        self.shown.push(kind, message.clone());
+        self.unlogged.push(kind, message);
     }
 
     pub(crate) fn shown(&self) -> Vec<String> {
-        let rest = (self.displaced > 0)
-            .then(|| format!("Earlier warnings that are only in the worker's log: {}.", self.displaced));
-        self.shown.iter().flatten().cloned().chain(rest).collect()
+        let Latest { by_kind, displaced } = &self.shown;
+        let rest = (*displaced > 0)
+            .then(|| format!("Earlier warnings that are not shown: {displaced}. See the worker's log."));
+        by_kind.iter().flatten().cloned().chain(rest).collect()
     }
 
     pub(crate) fn take_unlogged(&mut self) -> Vec<String> {
-        let unlogged = std::mem::take(&mut self.unlogged);
-        let omitted = unlogged.saturating_sub(self.remembered.len());
-        let summary =
-            (omitted > 0).then(|| format!("Warnings omitted because too many occurred at once: {omitted}."));
-        let first = self.remembered.len().saturating_sub(unlogged);
-        summary.into_iter().chain(self.remembered.range(first..).cloned()).collect()
+        let Latest { by_kind, displaced } = std::mem::take(&mut self.unlogged);
+        let summary = (displaced > 0)
+            .then(|| format!("Warnings omitted because too many occurred at once: {displaced}."));
+        summary.into_iter().chain(by_kind.into_iter().flatten()).collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::{Kind, Warnings};
     use crate::{Context, FileAccess};
+
+    #[test]
+    fn skipped_records_are_not_deduplicated_and_displace_no_other_warning() {
+        let mut warnings = Warnings::default();
+        warnings.add(Kind::Gap, "gap".into());
+        warnings.add(Kind::Other, "other".into());
+        (0..1030).for_each(|_| warnings.add(Kind::SkippedRecord, "skipped".into()));
+        assert_eq!(warnings.shown()[..4], ["gap", "other", "skipped", "skipped"]);
+        let logged = warnings.take_unlogged();
+        assert_eq!(logged[..3], ["Warnings omitted because too many occurred at once: 6.", "gap", "other"]);
+        assert_eq!(logged[3..], ["skipped"; 1024]);
+    }
 
     #[test]
     fn the_log_counts_the_warnings_that_it_omits() {
@@ -78,7 +106,7 @@ mod tests {
         context.warn_of_gap("late gap");
         let shown = context.report().warnings;
         assert_eq!(shown[..3], ["early gap", "late gap", "10"]);
-        assert_eq!(shown[21..], ["29", "Earlier warnings that are only in the worker's log: 10."]);
+        assert_eq!(shown[21..], ["29", "Earlier warnings that are not shown: 10. See the worker's log."]);
         assert_eq!(context.take_unlogged_warnings().len(), 32);
         assert!(context.take_unlogged_warnings().is_empty());
     }

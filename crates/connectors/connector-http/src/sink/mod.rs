@@ -118,7 +118,7 @@ impl Destination for HttpApi {
         self.context.add_to_gauge("refused_records", 1);
         match self.settings.on_error {
             OnError::Ignore => {}
-            OnError::Log => self.warn_skipped(source, error.message()),
+            OnError::Log => self.context.warn_of_skipped_record(source, error.message()),
             OnError::Report => put.report(index, error.message())?,
         }
         Ok(())
@@ -126,13 +126,6 @@ impl Destination for HttpApi {
 }
 
 impl HttpApi {
-    fn warn_skipped(&self, SinkRecord { partition, offset, .. }: &SinkRecord, reason: &str) {
-        self.context.warn(format!(
-            "The record at offset {offset} of {}-{} was skipped. {reason}",
-            partition.topic, partition.index
-        ));
-    }
-
     /// Builds one HTTP request from the leading records that can be sent together. Returns `None` if the first record is to be skipped,
     /// and an error if it is invalid.
     fn batch(&self, records: &[SinkRecord]) -> Result<Option<Batch>> {

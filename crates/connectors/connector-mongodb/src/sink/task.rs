@@ -142,11 +142,7 @@ impl Writer {
         if !self.skips_bad_records {
             return put.report(index, reason);
         }
-        let SinkRecord { partition, offset, .. } = record;
-        self.context.warn(format!(
-            "The record at offset {offset} of {}-{} was skipped (mongo.errors.tolerance). {reason}",
-            partition.topic, partition.index
-        ));
+        self.context.warn_of_skipped_record(record, &format!("{reason} (mongo.errors.tolerance)"));
         self.context.add_to_gauge("skipped_records", 1);
         Ok(())
     }
