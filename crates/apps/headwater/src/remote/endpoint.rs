@@ -142,6 +142,8 @@ enum ResponseError {
     TlsRequired { address: String },
     #[error("serves no metrics: it does not speak HTTP")]
     NotHttp,
+    #[error("serves no metrics: it responds with a web page")]
+    WebPage,
     #[error("requires its headwater.metrics.token: set {TOKEN_VARIABLE} to it")]
     Unauthorized,
     #[error("serves no metrics: {body}")]
@@ -158,7 +160,10 @@ fn body(address: &str, response: &[u8]) -> Result<String, ResponseError> {
         return Err(ResponseError::NotHttp);
     };
     let [head, body] = [&response[..head_bytes], &response[head_bytes..]].map(String::from_utf8_lossy);
+    let is_html =
+        parsed.headers().get("content-type").is_some_and(|it| it.as_bytes().starts_with(b"text/html"));
     match parsed.status() {
+        StatusCode::OK if is_html => Err(ResponseError::WebPage),
         StatusCode::OK => Ok(body.into_owned()),
         StatusCode::UNAUTHORIZED => Err(ResponseError::Unauthorized),
         StatusCode::SERVICE_UNAVAILABLE => Err(ResponseError::Unavailable { body: body.trim().to_owned() }),
@@ -185,6 +190,10 @@ mod tests {
                 "requires its headwater.metrics.token: set HEADWATER_METRICS_TOKEN to it",
             ),
             ("HTTP/1.1 503 Service Unavailable\r\n\r\nstarting\n", "serves no metrics: starting"),
+            (
+                "HTTP/1.1 200 OK\r\nContent-Type: text/html; charset=utf-8\r\n\r\n<html>",
+                "serves no metrics: it responds with a web page",
+            ),
             ("HTTP/1.0 404 File not found\r\n\r\nx", "serves no metrics: HTTP/1.0 404 File not found"),
         ] {
             assert_eq!(body("a:1", response.as_bytes()).expect_err(message).to_string(), message);
