@@ -210,7 +210,8 @@ async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() ->
     });
     HttpSink.start(&properties, context.clone()).await?.put(&records, &mut PutContext::new(false)).await?;
     let warnings = context.report().warnings;
-    assert!(warnings[0].starts_with("The record at offset 7 of consumed-2 was skipped. "), "{warnings:?}");
-    assert_eq!(warnings[1..], ["Tombstones of consumed are skipped."]);
+    assert_eq!(warnings.len(), 2, "{warnings:?}");
+    assert_eq!(warnings[0], "Tombstones of consumed are skipped.");
+    assert!(warnings[1].starts_with("The record at offset 7 of consumed-2 was skipped. "), "{warnings:?}");
     Ok(())
 }
